@@ -7,7 +7,7 @@ use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{self, Receiver};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 use std::{fmt, io, thread};
@@ -251,7 +251,7 @@ fn running_group(process: &fs::DirEntry, session: Pid) -> Option<Pid> {
 /// A child process that can be waited for with a timeout.
 struct Process {
     child: Child,
-    /// Disconnects when the child exits.
+    /// Disconnects when the child exits or, on macOS, is stopped.
     exit: Receiver<()>,
 }
 
@@ -280,7 +280,11 @@ impl Process {
     }
 
     fn wait(&mut self, timeout: Duration) -> io::Result<Option<Status>> {
-        let _ = self.exit.recv_timeout(timeout);
+        let has_waited = self.exit.recv_timeout(timeout) == Err(RecvTimeoutError::Timeout);
+        // Once a stop has disconnected the channel, polling is the only way to notice the exit.
+        if !has_waited && self.is_running() {
+            thread::sleep(timeout);
+        }
         Ok(self.child.try_wait()?.map(Status::from))
     }
 
