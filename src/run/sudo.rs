@@ -93,6 +93,7 @@ fn controls_daemon(command: &[OsString]) -> bool {
     matches!(
         names.filter(|word| !word.starts_with('-')).collect::<Vec<_>>()[..],
         ["service", "cloudhsm-client", _]
+            | ["start" | "stop" | "restart", "cloudhsm-client"]
             | ["systemctl", _, "cloudhsm-client" | "cloudhsm-client.service"]
     )
 }
