@@ -275,22 +275,41 @@ impl Entry {
     }
 }
 
-/// The relative paths of the files in `directory` and below it that aren't empty.
+/// The relative paths of the files in `directory` and below it that aren't empty. Git's own files
+/// are left out, because they are named after their contents.
 pub fn nonempty_files(directory: &Path) -> Result<BTreeSet<PathBuf>, Error> {
+    let walk = WalkDir::new(directory).follow_root_links(false).min_depth(1).into_iter();
     let mut files = BTreeSet::new();
-    for entry in WalkDir::new(directory).follow_root_links(false).min_depth(1) {
-        match entry.and_then(|entry| Ok((entry.metadata()?, entry))) {
-            Ok((metadata, _)) if metadata.is_dir() || metadata.len() == 0 => {}
-            Ok((_, entry)) => {
-                files.extend(entry.path().strip_prefix(directory).map(Path::to_owned))
-            }
-            // The program may have deleted the directory, or a background process a file.
-            Err(error)
-                if error.io_error().is_some_and(|it| it.kind() == io::ErrorKind::NotFound) => {}
+    for entry in walk.filter_entry(|entry| entry.file_name() != ".git") {
+        let (metadata, entry) = match entry.and_then(|entry| Ok((entry.metadata()?, entry))) {
+            Ok(readable) => readable,
+            Err(error) if is_gone_or_locked(&error) => continue,
             Err(error) => return Err(walk_error(error)),
+        };
+        if metadata.is_dir() || metadata.len() == 0 {
+            continue;
+        }
+        if let Ok(relative) = entry.path().strip_prefix(directory) {
+            files.insert(relative.to_owned());
         }
     }
     Ok(files)
+}
+
+/// Whether the program has deleted a file, or made its directory unreadable.
+fn is_gone_or_locked(error: &walkdir::Error) -> bool {
+    let kind = error.io_error().map(io::Error::kind);
+    matches!(kind, Some(io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied))
+}
+
+/// Makes a working directory usable again, in case a run has deleted or locked it.
+pub fn restore(directory: &Path) -> io::Result<()> {
+    fs::create_dir_all(directory)?;
+    let metadata = directory.symlink_metadata()?;
+    if metadata.is_dir() {
+        fs::set_permissions(directory, Permissions::from_mode(metadata.mode() | 0o500))?;
+    }
+    Ok(())
 }
 
 /// The script in a command line such as `python3 tools/job.py`.

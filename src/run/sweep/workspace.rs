@@ -9,7 +9,7 @@ use super::observation::{FailedCheck, Observation};
 use super::options::SweepOptions;
 use super::outcome::Outcome;
 use super::output::Output;
-use super::working_directory::{Template, nonempty_files};
+use super::working_directory::{self, Template, nonempty_files};
 use crate::run::journal_reader::read_calls;
 use crate::run::process::{Group, Status};
 use crate::run::report::Report;
@@ -95,8 +95,7 @@ impl<'a> Workspace<'a> {
         if self.is_shown {
             print_to_stderr(&format!("== {title}\n"));
         }
-        // An earlier run may have deleted its directory.
-        std::fs::create_dir_all(&self.directory).map_err(Error::in_file(&self.directory))?;
+        working_directory::restore(&self.directory).map_err(Error::in_file(&self.directory))?;
 
         let (output, writer) = Output::capture(self.is_shown)?;
         let configure = |command: &mut Command| {
