@@ -120,7 +120,11 @@ impl Sweep<'_> {
     /// Runs every trial. The results so far are in `results` even after an error.
     fn run_all(&self, normal: &Observation, results: &mut Vec<TrialResult>) -> Result<(), Error> {
         let bar = progress_bar();
-        self.run_each(&self.plan(normal), normal, &bar, results)?;
+        let mut trials = self.plan(normal);
+        if trial::creates_only_users(normal) {
+            trials.retain(|trial| *trial != Trial::Handles);
+        }
+        self.run_each(&trials, normal, &bar, results)?;
 
         // Outages come last, because a timeout ends them.
         let mut later_trials = self.second_run_plan();

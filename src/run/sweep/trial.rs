@@ -10,6 +10,9 @@ use kmu_cluster_setup::run::journal::{Difference, RequestKind};
 use kmu_hsm::NodeId;
 use kmu_hsm::settings::Settings;
 
+/// The names of the requests that create a user.
+const USER_CREATIONS: [&str; 2] = ["createUser", "user replicate"];
+
 /// One way in which things can differ from a normal run. Findings are listed in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Trial {
@@ -56,6 +59,13 @@ pub fn plan(normal: &Observation, before: &Snapshot, settings: &Settings) -> Vec
         trials.push(Trial::NodeDown(node));
     }
     trials
+}
+
+/// Whether everything that a run creates is a user, and so has no handle.
+pub fn creates_only_users(run: &Observation) -> bool {
+    let requests = run.calls.list.iter().flat_map(|call| &call.requests);
+    let mut creations = requests.filter(|request| request.kind == RequestKind::Create);
+    creations.all(|request| USER_CREATIONS.contains(&request.name.as_str()))
 }
 
 /// A node that can be taken down. New keys would get other handles if it were the session's own.
