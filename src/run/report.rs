@@ -18,6 +18,10 @@ use crate::shell::presentation::Format;
 use crate::tools::key_table::{KeyTable, Layout, Row};
 use kmu_cluster_setup::run::Progress;
 
+// The headings of a text report.
+const REQUESTS: &str = "Requests";
+const CHANGES: &str = "Changes";
+
 const NO_REQUEST: &str = "the program made no request; if it calls the tools in /opt/cloudhsm, \
     run sudo kmu install once";
 
@@ -102,8 +106,8 @@ impl Report {
     }
 
     fn lines(&self) -> Vec<String> {
-        let mut lines = section("Requests", self.request_lines());
-        lines.extend(section("Changes", self.change_lines()));
+        let mut lines = section(REQUESTS, self.request_lines());
+        lines.extend(section(CHANGES, self.change_lines()));
         lines.extend(self.warnings.iter().map(|warning| format!("warning: {warning}")));
         lines.extend(self.notes.iter().map(|note| format!("note: {note}")));
         lines.push(match self.status {
@@ -154,6 +158,17 @@ impl Report {
         }
         report
     }
+}
+
+/// Whether `text` is a report that kmu wrote, in either format.
+pub fn is_report(text: &str) -> bool {
+    if let Ok(Value::Object(members)) = serde_json::from_str(text) {
+        return ["requests", "keys", "users", "status"]
+            .iter()
+            .all(|name| members.contains_key(*name));
+    }
+    let mut lines = text.lines().skip_while(|line| line.is_empty());
+    lines.next() == Some(REQUESTS) && lines.any(|line| line == CHANGES)
 }
 
 /// Says how each existing key has changed, because the table has no column for most attributes.

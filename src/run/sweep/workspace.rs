@@ -14,7 +14,7 @@ use crate::run::journal_reader::read_calls;
 use crate::run::process::{Group, Status};
 use crate::run::report::Report;
 use crate::run::testbed::{ClusterCopy, Testbed};
-use crate::run::{Error, print_to_stderr};
+use crate::run::{Error, stderr};
 use crate::shell::presentation::Format;
 use kmu_cluster_setup::run::Conditions;
 
@@ -67,7 +67,7 @@ impl<'a> Workspace<'a> {
         let progress = copy.run.progress().map_err(Error::in_file(copy.directory()))?;
         if self.is_shown {
             let report = Report::new(testbed, copy, directory, &progress, status)?;
-            print_to_stderr(&format!("\n{}\n", report.render(Format::Text)));
+            stderr::print_text(&format!("\n{}\n", report.render(Format::Text)));
         }
 
         let calls =
@@ -93,7 +93,7 @@ impl<'a> Workspace<'a> {
 
     fn execute(&self, title: &str, words: &[OsString]) -> Result<Execution, Error> {
         if self.is_shown {
-            print_to_stderr(&format!("== {title}\n"));
+            stderr::print_text(&format!("== {title}\n"));
         }
         working_directory::restore(&self.directory).map_err(Error::in_file(&self.directory))?;
 

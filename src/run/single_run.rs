@@ -1,0 +1,112 @@
+//! `kmu run`: runs a program once, and prints, saves or compares its report.
+
+use std::path::Path;
+
+use signal_hook::consts::SIGINT;
+
+use super::calls::PARALLEL;
+use super::report::Report;
+use super::testbed::Testbed;
+use super::{Error, RunOptions, Scenario, Status, expected, report_file, stderr};
+use crate::files::write_file::{Readers, write_file};
+use crate::shell::presentation::Format;
+use crate::shell::warn;
+
+struct FinishedRun {
+    report: Report,
+    format: Format,
+    /// The report in that format.
+    text: String,
+    status: Status,
+    /// Whether a signal to kmu ended the program.
+    is_interrupted: bool,
+}
+
+/// Runs the program on a temporary cluster, reports what it did, and returns kmu's exit status.
+pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<Status, Error> {
+    let expected = match &options.expect {
+        Some(file) => expected::read(file)?,
+        None => String::new(),
+    };
+    if let Some(file) = &options.report {
+        report_file::check(file, options, &scenario)?;
+    }
+
+    let testbed = Testbed::prepare(scenario)?;
+    let run = execute(&testbed, options, format)?;
+
+    let mut status = Status::Exited(run.status.number());
+    if let Some(file) = &options.report {
+        run.save(file)?;
+    }
+    if let Some(file) = &options.expect {
+        status = run.compare(file, &expected);
+    }
+
+    let is_denied = options.deny_warnings && !run.report.warnings.is_empty();
+    if options.report.is_none() && options.expect.is_none() {
+        run.print();
+    } else if is_denied {
+        for warning in &run.report.warnings {
+            warn(warning);
+        }
+    }
+
+    if run.is_interrupted && run.status == Status::Killed(SIGINT) {
+        Ok(run.status)
+    } else if is_denied && status == Status::SUCCESS {
+        Ok(Status::Exited(1))
+    } else {
+        Ok(status)
+    }
+}
+
+fn execute(testbed: &Testbed, options: &RunOptions, format: Format) -> Result<FinishedRun, Error> {
+    let copy = testbed.copy_cluster()?;
+    let (status, signals) =
+        testbed.signals.run_in_foreground(&options.program, &|command| copy.configure(command))?;
+    let progress = copy.run.progress()?;
+    copy.run.end()?;
+
+    let report = Report::new(testbed, &copy, &testbed.working_directory, &progress, Some(status))?;
+    // Compare numbers, because a trap may clean up and then exit with 128 plus the signal.
+    let is_interrupted =
+        signals.iter().any(|signal| Status::Killed(*signal).number() == status.number());
+    Ok(FinishedRun { text: report.render(format), report, format, status, is_interrupted })
+}
+
+impl FinishedRun {
+    fn print(&self) {
+        match self.format {
+            Format::Text => stderr::print_text(&format!("\n{}", self.text)),
+            Format::Json => stderr::print_json(&self.text),
+        }
+    }
+
+    fn save(&self, file: &Path) -> Result<(), Error> {
+        if self.is_interrupted && file.is_file() {
+            self.print();
+            warn(&format_args!("the program was interrupted, so {} is unchanged", file.display()));
+            return Ok(());
+        }
+        write_file(file, self.text.as_bytes(), Readers::Unrestricted).map_err(Error::in_file(file))
+    }
+
+    /// Compares the report with the `expected` one from `file`, and returns kmu's exit status.
+    fn compare(&self, file: &Path, expected: &str) -> Status {
+        if self.text == expected {
+            return Status::SUCCESS;
+        }
+
+        let file = file.display();
+        let diff = expected::diff(expected, &self.text);
+        stderr::print_text(&format!(
+            "The report differs from {file}:\n{diff}To accept the change and overwrite {file}, pass \
+             it to --report instead of --expect.\n"
+        ));
+        if self.report.calls.overlapped {
+            warn(&PARALLEL);
+        }
+        Status::Exited(1)
+    }
+}
