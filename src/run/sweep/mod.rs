@@ -10,6 +10,7 @@ mod judge;
 mod normal_run;
 mod observation;
 mod options;
+mod originals;
 mod outcome;
 mod output;
 mod summary;
@@ -40,6 +41,7 @@ use workspace::Workspace;
 struct Sweep<'a> {
     options: &'a SweepOptions,
     testbed: &'a Testbed,
+    format: Format,
     files: Template<'a>,
     /// The second run, if it changed nothing. It is the standard for second runs with a fault.
     second_run: OnceLock<Observation>,
@@ -50,9 +52,23 @@ struct Sweep<'a> {
 pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result<Status, Error> {
     let testbed = &Testbed::prepare(scenario)?;
     let files = Template::new(&options.copy, &options.program, testbed)?;
-    let sweep =
-        Sweep { options, testbed, files, second_run: OnceLock::new(), is_parallel: false.into() };
+    let originals = files.watch_originals(&options.program, &testbed.working_directory)?;
 
+    let sweep = Sweep {
+        options,
+        testbed,
+        format,
+        files,
+        second_run: OnceLock::new(),
+        is_parallel: false.into(),
+    };
+    let status = run_and_report(&sweep);
+    originals.rescue_changed();
+    status
+}
+
+fn run_and_report(sweep: &Sweep<'_>) -> Result<Status, Error> {
+    let Sweep { options, testbed, format, .. } = *sweep;
     let first_runs = if options.only.is_some() { 1 } else { 2 };
     let normal = sweep.first_runs(first_runs)?;
     for warning in normal_run::warnings(&normal, options, testbed)? {

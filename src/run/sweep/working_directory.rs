@@ -13,6 +13,7 @@ use std::{env, io};
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
 use walkdir::WalkDir;
 
+use super::originals::Originals;
 use crate::run::Error;
 use crate::run::process::{self, Signals};
 use crate::run::testbed::Testbed;
@@ -107,6 +108,47 @@ impl<'a> Template<'a> {
             }
         }
         env::join_paths(entries).unwrap_or_else(|_| path.to_owned())
+    }
+
+    /// Starts watching the copied files and, if the original of `program` runs from below the
+    /// `current` directory, the files beside it.
+    pub fn watch_originals(&self, program: &[OsString], current: &Path) -> io::Result<Originals> {
+        let mut originals = Originals::default();
+        for (place, entry) in &self.entries {
+            if entry.metadata.is_file() {
+                originals.watch_copied(&entry.source, &self.directory, place);
+            }
+        }
+
+        let mut directories = Vec::new();
+        for file in self.program_files(program)? {
+            // A script that is started through a link may work beside the link or beside its target.
+            for mut directory in [resolve_directories(&file), file.canonicalize()?] {
+                directory.pop();
+                let is_copy = directory.starts_with(&self.directory);
+                if directory.starts_with(current) && !is_copy {
+                    directories.push(directory);
+                }
+            }
+        }
+        originals.watch_directories(&directories);
+        Ok(originals)
+    }
+
+    /// The files that a run may execute: the program, and any argument that is an absolute path.
+    fn program_files(&self, program: &[OsString]) -> io::Result<Vec<PathBuf>> {
+        let words = self.command(program, &self.directory)?;
+        let mut files: Vec<_> = words.iter().map(PathBuf::from).collect();
+        if let Some(name) = words.first()
+            && let Some(path) = env::var_os("PATH")
+        {
+            let path = self.search_path(&path, &self.directory);
+            files.extend(env::split_paths(&path).map(|entry| entry.join(name)));
+        }
+
+        files.retain(|file| file.is_absolute() && file.is_file());
+        files.dedup();
+        Ok(files)
     }
 
     /// The place of the file with this absolute path, if its whole directory is copied.
