@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::key_state::{Attributes, id_text};
+use super::key_state::{Attributes, ID, LABEL, id_text};
 use kmu_hsm::attribute::{Attribute, AttributeNumber};
 use kmu_hsm::inventory::Entry;
 use kmu_hsm::store::UserRow;
@@ -20,7 +20,7 @@ const COMPARED: [(AttributeNumber, &str); 8] = [
     (0x12, "object_id"),
     (0x86, "trusted"),
     (0x87, "certificate_category"),
-    (0x102, "id"),
+    (0x102, ID),
     (0x170, "modifiable"),
     (0x171, "copyable"),
     (0x172, "destroyable"),
@@ -73,30 +73,39 @@ impl Item {
         matches!(self.entry, Entry::Unreadable(..))
     }
 
-    /// Describes the item for a sweep. New contents may vary from run to run, so only those that
-    /// existed `before` the run are compared.
-    pub fn compared(&self, before: &[Self]) -> (String, Attributes) {
-        let mut attributes = Attributes::default();
-        if before.iter().any(|old| old.contents() == self.contents()) {
-            attributes.set("value", self.contents());
+    /// The class of a certificate or data object.
+    pub fn object_class(&self) -> Option<&'static str> {
+        match self.summary {
+            Summary::Object { class, .. } => Some(class),
+            _ => None,
         }
+    }
+
+    /// Names the item in a sweep's findings.
+    pub fn description(&self) -> String {
+        match &self.summary {
+            Summary::Object { class, label, .. } => format!("the {class} {label:?}"),
+            Summary::TrustAnchor { only_on, .. } => format!("a trust anchor{only_on}"),
+            _ => format!("the {self}"),
+        }
+    }
+
+    /// What a sweep compares, besides the description and the contents.
+    pub fn attributes(&self) -> Attributes {
+        let mut attributes = Attributes::default();
         if let Entry::Object(object, _) = &self.entry {
             for (number, name) in COMPARED {
                 attributes.set(name, attribute(object, number).unwrap_or_default());
             }
         }
-        let description = match &self.summary {
-            Summary::Object { class, label, owner, .. } => {
-                attributes.set("owner", owner.clone().unwrap_or_default());
-                format!("the {class} {label:?}")
-            }
-            Summary::TrustAnchor { only_on, .. } => format!("a trust anchor{only_on}"),
-            _ => format!("the {self}"),
-        };
-        (description, attributes)
+        if let Summary::Object { label, owner, .. } = &self.summary {
+            attributes.set(LABEL, label.clone());
+            attributes.set("owner", owner.clone().unwrap_or_default());
+        }
+        attributes
     }
 
-    fn contents(&self) -> &[u8] {
+    pub fn contents(&self) -> &[u8] {
         match &self.entry {
             Entry::Object(object, _) => attribute(object, VALUE).unwrap_or_default(),
             Entry::TrustAnchor(anchor) => anchor.certificate.as_bytes(),

@@ -10,6 +10,10 @@ use kmu_hsm::attribute::{ATTRIBUTES, Attribute, AttributeValue};
 use kmu_hsm::key::{Class, Key};
 use kmu_hsm::store::KeyRow;
 
+// The names in `Attributes` of a label and an ID.
+pub const LABEL: &str = "label";
+pub const ID: &str = "id";
+
 /// The attributes that depend on the key material. A private key's encoding varies in length.
 const RANDOM: [Attribute; 3] = [Attribute::Modulus, Attribute::CheckValue, Attribute::ValueLength];
 
@@ -19,7 +23,6 @@ const RENAMED: [Attribute; 3] = [Attribute::KeyType, Attribute::ModulusBits, Att
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct KeyState {
     pub name: KeyName,
-    pub id: Vec<u8>,
     /// The attributes that don't depend on the key material.
     pub attributes: Attributes,
     /// Tells the key from another one that took over its handle. If the key couldn't be decrypted,
@@ -28,7 +31,7 @@ pub struct KeyState {
 }
 
 /// What scripts find a key by. Several keys may have the same name.
-#[derive(Clone, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub struct KeyName {
     /// The number of a [`Class`].
     pub class: u8,
@@ -47,14 +50,15 @@ impl KeyState {
         for (title, value) in row.attributes() {
             attributes.set(title, value.to_string());
         }
-        attributes.set("id", index.id.clone());
+        attributes.set(LABEL, index.label.clone());
+        attributes.set(ID, index.id.clone());
 
         let fingerprint = match key {
             Some(key) => [&key.check_value[..], &key.modulus].concat(),
             None => stored.sealed.clone(),
         };
         let name = KeyName { class: index.class, label: index.label.clone() };
-        Self { name, id: index.id.clone(), attributes, fingerprint }
+        Self { name, attributes, fingerprint }
     }
 }
 
@@ -95,6 +99,14 @@ impl Attributes {
 
     pub fn set(&mut self, name: impl Into<String>, value: impl Into<Vec<u8>>) {
         self.0.insert(name.into(), value.into());
+    }
+
+    pub fn get(&self, name: &str) -> Option<&Vec<u8>> {
+        self.0.get(name)
+    }
+
+    pub fn remove(&mut self, name: &str) {
+        self.0.remove(name);
     }
 
     /// The names of the attributes that have another value in `other`, separated by commas.

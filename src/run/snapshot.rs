@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use super::Error;
 use super::item::{Item, OnlyOn};
-use super::key_state::{Attributes, KeyName, KeyState, id_text};
+use super::key_state::{KeyName, KeyState, id_text};
 use crate::administration;
 use crate::tools::environment_login::known_credentials;
 use crate::tools::greeting::DocumentedPasswords;
@@ -40,8 +40,6 @@ pub struct Snapshot {
     pub key_rows: BTreeMap<u64, Row>,
     pub users: Vec<User>,
     pub items: Vec<Item>,
-    /// The `items` as a sweep compares them.
-    compared: Vec<(String, Attributes)>,
     user_rows: Vec<UserRow>,
 }
 
@@ -86,7 +84,7 @@ impl Inspector {
         self.reader.is_some()
     }
 
-    /// Reads the cluster. Passwords, quorum keys and certificates are compared with those `before`.
+    /// Reads the cluster. Passwords and quorum keys are compared with those `before`.
     pub fn snapshot(&self, cluster: &Path, before: Option<&Snapshot>) -> Result<Snapshot, Error> {
         let store = Location::Directory(cluster.to_owned()).open(self.lock_timeout)?;
         let view = store.read();
@@ -112,9 +110,7 @@ impl Inspector {
         let users = self.users(&user_rows, before.map_or(&user_rows, |it| &it.user_rows));
         let entries = inventory::read(&view, self.reader.as_ref())?.into_iter();
         let items: Vec<_> = entries.map(|it| Item::new(it, &user_rows, &self.nodes)).collect();
-        let old_items = before.map_or(&items, |it| &it.items);
-        let compared = items.iter().map(|item| item.compared(old_items)).collect();
-        Ok(Snapshot { keys, key_rows, users, items, compared, user_rows })
+        Ok(Snapshot { keys, key_rows, users, items, user_rows })
     }
 
     fn users(&self, rows: &[UserRow], before: &[UserRow]) -> Vec<User> {
@@ -140,16 +136,14 @@ impl Snapshot {
         self.keys.contains_key(&handle)
     }
 
+    pub fn has_handles_of(&self, other: &Self) -> bool {
+        self.keys.keys().eq(other.keys.keys())
+    }
+
     /// The handles of the keys with this class and label.
     pub fn keys_named(&self, name: &KeyName) -> Vec<u64> {
         let named = self.keys.iter().filter(|(_, key)| key.name == *name);
         named.map(|(handle, _)| *handle).collect()
-    }
-
-    /// Everything but the keys, as a sweep describes and compares it.
-    pub fn others(&self) -> impl Iterator<Item = (String, Attributes)> {
-        let users = self.users.iter().map(|user| (format!("the {user}"), Attributes::default()));
-        users.chain(self.compared.iter().cloned())
     }
 }
 

@@ -151,7 +151,7 @@ impl Finding<'_> {
                 "delete keys last, and only if all else worked; if the steps are independent, use \
                  --check"
             }
-            (_, Some(Damage::MissingFile(_))) => {
+            (_, Some(Damage::MissingFile(_) | Damage::FewerFiles(_))) => {
                 "if a file is optional, judge the runs with --check instead"
             }
             _ => return None,

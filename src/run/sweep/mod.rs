@@ -4,6 +4,8 @@
 //! `trial` chooses the conditions, a `Workspace` runs the program, `judge` compares what happened
 //! with a normal run, and `summary` prints the findings.
 
+mod agreement;
+mod comparison;
 mod finding;
 mod jobs;
 mod judge;
@@ -28,10 +30,12 @@ use super::testbed::Testbed;
 use super::{Error, Scenario, Status};
 use crate::shell::presentation::Format;
 use crate::shell::{print, warn};
+use comparison::Comparison;
 use finding::TrialResult;
 use judge::{Evidence, Judgment, judge, judge_second_run};
 use observation::Observation;
 pub use options::SweepOptions;
+use options::Varying;
 use summary::Summary;
 use trial::Trial;
 use working_directory::Template;
@@ -118,7 +122,7 @@ impl Sweep<'_> {
         let mut runs = jobs::map(&vec![(); count], jobs, |()| self.normal_run(), Result::is_err);
         let first = runs.remove(0)?;
         for other in runs {
-            normal_run::check_agreement(&first, &other?, self.options)?;
+            agreement::check(&first, &other?, self.options, self.testbed, self.format)?;
         }
         Ok(first)
     }
@@ -154,7 +158,7 @@ impl Sweep<'_> {
         self.run_each(&later_trials, normal, &bar, results)?;
 
         // The trials may have changed something outside their directories.
-        normal_run::check_agreement(normal, &self.normal_run()?, self.options)
+        agreement::check(normal, &self.normal_run()?, self.options, self.testbed, self.format)
     }
 
     fn run_each(
@@ -200,10 +204,20 @@ impl Sweep<'_> {
     }
 
     fn plan(&self, normal: &Observation) -> Vec<Trial> {
-        trial::plan(normal, &self.testbed.before, &self.testbed.settings)
+        let changes_cluster =
+            self.comparison().has_changed(&normal.outcome.snapshot, &self.testbed.before);
+        trial::plan(normal, changes_cluster, &self.testbed.settings)
+    }
+
+    fn comparison(&self) -> Comparison<'_> {
+        Comparison { initial: &self.testbed.before, varying: &self.options.varying }
     }
 
     fn second_run_plan(&self) -> Vec<Trial> {
+        // Whether a second run finds the first one's label, such as a time, is a matter of chance.
+        if self.options.varying.contains(&Varying::Labels) {
+            return Vec::new();
+        }
         match self.second_run.get() {
             Some(run) => trial::each_request(run, Trial::SecondRunRequest),
             None => Vec::new(),
@@ -264,6 +278,7 @@ impl Sweep<'_> {
             normal,
             run: &run,
             rerun: rerun.as_ref(),
+            comparison: self.comparison(),
             has_check: self.options.check.is_some(),
         };
         Ok(TrialResult::new(trial, judge(&evidence), &run, rerun.as_ref()))
@@ -276,8 +291,9 @@ impl Sweep<'_> {
         first: &Observation,
     ) -> Result<TrialResult, Error> {
         let mut second = self.observe(&workspace, &Trial::SecondRun.to_string(), None)?;
-        let is_idle =
-            second.status.is_some() && !second.outcome.has_changed_from(&first.outcome.snapshot);
+        let has_changed =
+            self.comparison().has_changed(&second.outcome.snapshot, &first.outcome.snapshot);
+        let is_idle = second.status.is_some() && !has_changed;
         if is_idle {
             second.failed_check = workspace.check()?;
         }

@@ -50,32 +50,6 @@ pub fn check(run: &Observation, options: &SweepOptions) -> Result<(), Error> {
     }
 }
 
-/// Fails unless two normal runs did the same, because the findings would mean nothing.
-pub fn check_agreement(
-    first: &Observation,
-    other: &Observation,
-    options: &SweepOptions,
-) -> Result<(), Error> {
-    let counts = [first, other].map(|run| run.calls.requests().len());
-    if counts[0] != counts[1] {
-        return Err(Error::Invalid(format!(
-            "two runs without a fault made {} and {} requests; the program must not depend on \
-             chance, or on files outside its working directory",
-            counts[0], counts[1]
-        )));
-    }
-    let mut differences = other.outcome.differences_from(&first.outcome.snapshot);
-    differences.extend(other.outcome.missing_files(&first.outcome));
-    if options.check.is_some() || differences.is_empty() {
-        return Ok(());
-    }
-    let lines: String = differences.iter().map(|it| format!("\n  {it}")).collect();
-    Err(Error::Invalid(format!(
-        "two runs without a fault had different outcomes; use fixed names in the sweep, or replace \
-         the comparison of keys, users and files with --check COMMAND{lines}"
-    )))
-}
-
 /// What is suspicious about a run. With `--deny-warnings`, a gap in the sweep's coverage is an error.
 pub fn warnings(
     run: &Observation,

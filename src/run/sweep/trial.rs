@@ -4,7 +4,6 @@ use std::fmt;
 use std::str::FromStr;
 
 use super::observation::Observation;
-use crate::run::snapshot::Snapshot;
 use kmu_cluster_setup::run::Conditions;
 use kmu_cluster_setup::run::journal::{Difference, RequestKind};
 use kmu_hsm::NodeId;
@@ -41,12 +40,12 @@ pub enum Failure {
 
 /// The trials that a normal run calls for. Outages and the second run's requests depend on their
 /// results.
-pub fn plan(normal: &Observation, before: &Snapshot, settings: &Settings) -> Vec<Trial> {
+pub fn plan(normal: &Observation, changes_cluster: bool, settings: &Settings) -> Vec<Trial> {
     let calls = &normal.calls;
     let creates = calls.requests().iter().any(|(request, _)| request.kind == RequestKind::Create);
 
     let mut trials = each_request(normal, Trial::Request);
-    if normal.outcome.has_changed_from(before) {
+    if changes_cluster {
         trials.push(Trial::SecondRun);
     }
     if creates && settings.first_handles.is_empty() {

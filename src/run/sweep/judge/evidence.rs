@@ -6,6 +6,7 @@ use crate::run::calls::Call;
 use crate::run::key_state::{KeyName, KeyState};
 use crate::run::process::Status;
 use crate::run::snapshot::Snapshot;
+use crate::run::sweep::comparison::Comparison;
 use crate::run::sweep::observation::Observation;
 use crate::run::sweep::outcome::Damage;
 use crate::run::sweep::trial::Trial;
@@ -21,6 +22,7 @@ pub struct Evidence<'a> {
     pub run: &'a Observation,
     /// The run without a fault that follows if `run` reports the failure.
     pub rerun: Option<&'a Observation>,
+    pub comparison: Comparison<'a>,
     pub has_check: bool,
 }
 
@@ -66,7 +68,7 @@ impl Evidence<'_> {
     }
 
     pub fn has_changed_cluster(&self, run: &Observation) -> bool {
-        run.outcome.has_changed_from(self.before)
+        self.comparison.has_changed(&run.outcome.snapshot, self.before)
     }
 
     pub fn deleted_keys(&self) -> BTreeMap<u64, &KeyState> {
@@ -102,10 +104,11 @@ impl Evidence<'_> {
         let mut damage = self.cluster_damage();
 
         // File names may contain handles. If those differ, it is enough to have as many files.
-        let has_recreated_keys = damage.is_empty() && !outcome.has_handles_of(&normal.snapshot);
+        let has_recreated_keys =
+            damage.is_empty() && !outcome.snapshot.has_handles_of(&normal.snapshot);
         let names_may_differ = self.trial == Trial::Handles || has_recreated_keys;
         if !names_may_differ || outcome.files.len() < normal.files.len() {
-            damage.extend(outcome.missing_files(normal));
+            damage.extend(self.comparison.missing_files(outcome, normal));
         }
 
         if damage.is_empty() && self.undone_work() > 0 {
@@ -119,7 +122,7 @@ impl Evidence<'_> {
         if labels_may_differ && self.cluster().keys.len() == self.normal_cluster().keys.len() {
             return Vec::new();
         }
-        self.last().outcome.differences_from(self.normal_cluster())
+        self.comparison.cluster_differences(self.cluster(), self.normal_cluster())
     }
 
     /// Whether a key is named after a new key's handle, which is too long to appear by chance.

@@ -1,0 +1,162 @@
+//! Compares the outcomes of two runs, apart from handles, key material and the names that
+//! `--varying` leaves out.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use super::options::Varying;
+use super::outcome::{Damage, Outcome};
+use crate::run::item::Item;
+use crate::run::key_state::{Attributes, ID, KeyState, LABEL};
+use crate::run::snapshot::Snapshot;
+
+#[derive(Clone, Copy)]
+pub struct Comparison<'a> {
+    /// The cluster before the program first ran. Only the names that it lacks can vary.
+    pub initial: &'a Snapshot,
+    pub varying: &'a [Varying],
+}
+
+/// A key, user or other item, reduced to what is compared.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Entry {
+    description: String,
+    attributes: Attributes,
+}
+
+impl Comparison<'_> {
+    /// How an outcome falls short of the `expected` one.
+    pub fn differences(&self, actual: &Outcome, expected: &Outcome) -> Vec<Damage> {
+        let mut damage = self.cluster_differences(&actual.snapshot, &expected.snapshot);
+        damage.extend(self.missing_files(actual, expected));
+        damage
+    }
+
+    pub fn cluster_differences(&self, actual: &Snapshot, expected: &Snapshot) -> Vec<Damage> {
+        let actual = self.entries(actual);
+        let expected = self.entries(expected);
+        let mut extra = surplus(&actual, &expected);
+
+        let mut damage = Vec::new();
+        for Entry { description, attributes } in surplus(&expected, &actual) {
+            match extra.iter().position(|entry| entry.description == description) {
+                Some(index) => {
+                    let names = extra.remove(index).attributes.differing_from(&attributes);
+                    damage.push(Damage::Different(format!("{description} ({names})")));
+                }
+                None => damage.push(Damage::Missing(description)),
+            }
+        }
+        damage.extend(extra.into_iter().map(|entry| Damage::Extra(entry.description)));
+        damage
+    }
+
+    /// The `expected` files that are missing. Extra ones, such as an error log, are harmless. A
+    /// file may have other numbers in its name, such as a time, a process ID or a count of attempts.
+    pub fn missing_files(&self, actual: &Outcome, expected: &Outcome) -> Vec<Damage> {
+        if self.varying.contains(&Varying::Files) {
+            let missing = expected.files.len().saturating_sub(actual.files.len());
+            return if missing == 0 { Vec::new() } else { vec![Damage::FewerFiles(missing)] };
+        }
+
+        let mut extra: Vec<_> =
+            actual.files.difference(&expected.files).map(|file| without_numbers(file)).collect();
+        let mut damage = Vec::new();
+        for file in expected.files.difference(&actual.files) {
+            let pattern = without_numbers(file);
+            if let Some(index) = extra.iter().position(|other| *other == pattern) {
+                extra.remove(index);
+            } else {
+                damage.push(Damage::MissingFile(file.clone()));
+            }
+        }
+        damage
+    }
+
+    /// Whether a cluster has changed, if only by a new name or by replacing a key with a similar one.
+    pub fn has_changed(&self, after: &Snapshot, before: &Snapshot) -> bool {
+        let exact = Comparison { varying: &[], ..*self };
+        !after.has_handles_of(before) || exact.entries(after) != exact.entries(before)
+    }
+
+    /// Counts how often a cluster has each entry.
+    fn entries(&self, snapshot: &Snapshot) -> BTreeMap<Entry, usize> {
+        let keys = snapshot.keys.iter().map(|(handle, key)| self.key_entry(*handle, key));
+        let items = snapshot.items.iter().map(|item| self.item_entry(item));
+        let users = snapshot.users.iter().map(|user| Entry {
+            description: format!("the {user}"),
+            attributes: Attributes::default(),
+        });
+
+        let mut counts = BTreeMap::new();
+        for entry in keys.chain(items).chain(users) {
+            *counts.entry(entry).or_default() += 1;
+        }
+        counts
+    }
+
+    fn key_entry(&self, handle: u64, key: &KeyState) -> Entry {
+        let entry = Entry { description: key.name.to_string(), attributes: key.attributes.clone() };
+        let kind = format!("{} key", key.name.class_name());
+        match self.initial.keys.get(&handle) {
+            Some(old) => self.without_varying(entry, &kind, std::slice::from_ref(&old.attributes)),
+            None => self.without_varying(entry, &kind, &[]),
+        }
+    }
+
+    fn item_entry(&self, item: &Item) -> Entry {
+        // Items have no lasting handles, so they are recognized by their contents.
+        let earlier = self.initial.items.iter().filter(|old| old.contents() == item.contents());
+        let earlier: Vec<_> = earlier.map(Item::attributes).collect();
+
+        let mut entry = Entry { description: item.description(), attributes: item.attributes() };
+        // New contents, such as a freshly issued certificate, may differ from run to run.
+        if !earlier.is_empty() {
+            entry.attributes.set("value", item.contents());
+        }
+        match item.object_class() {
+            Some(class) => self.without_varying(entry, class, &earlier),
+            None => entry,
+        }
+    }
+
+    /// Removes a varying label or ID from an object, unless the object already had it `earlier`.
+    fn without_varying(&self, mut entry: Entry, kind: &str, earlier: &[Attributes]) -> Entry {
+        let has_new_label = earlier.iter().all(|old| old.get(LABEL) != entry.attributes.get(LABEL));
+        if has_new_label && self.varying.contains(&Varying::Labels) {
+            entry.description = format!("a {kind} with a new label");
+            entry.attributes.remove(LABEL);
+        }
+
+        let has_new_id = earlier.iter().all(|old| old.get(ID) != entry.attributes.get(ID));
+        if has_new_id && self.varying.contains(&Varying::Ids) {
+            entry.attributes.remove(ID);
+        }
+        entry
+    }
+}
+
+/// The entries that remain of `counts` once the `others` are taken away.
+fn surplus(counts: &BTreeMap<Entry, usize>, others: &BTreeMap<Entry, usize>) -> Vec<Entry> {
+    let mut entries = Vec::new();
+    for (entry, count) in counts {
+        let matched = others.get(entry).copied().unwrap_or(0);
+        for _ in matched..*count {
+            entries.push(entry.clone());
+        }
+    }
+    entries
+}
+
+/// A path with each run of digits replaced by a zero.
+fn without_numbers(path: &Path) -> Vec<u8> {
+    let mut pattern = Vec::new();
+    for &byte in path.as_os_str().as_encoded_bytes() {
+        if !byte.is_ascii_digit() {
+            pattern.push(byte);
+        } else if pattern.last() != Some(&b'0') {
+            pattern.push(b'0');
+        }
+    }
+    pattern
+}
