@@ -31,9 +31,14 @@ pub fn judge(evidence: &Evidence<'_>) -> Judgment {
 /// The rules for each ending, in order of precedence.
 fn usual_rules(ending: Ending) -> &'static [Rule] {
     match ending {
-        Ending::Succeeded => &[rules::lost_key, rules::false_success],
-        Ending::Failed => &[rules::lost_key, rules::needless_failure],
-        Ending::Hung | Ending::RerunHung => &[rules::waiting_out_outage, rules::hang],
+        Ending::Succeeded => {
+            &[rules::lost_key, rules::false_success, rules::deletion_without_backup]
+        }
+        Ending::Failed => {
+            &[rules::lost_key, rules::needless_failure, rules::deletion_without_backup]
+        }
+        Ending::Hung => &[rules::waiting_out_outage, rules::hang],
+        Ending::RerunHung => &[rules::hang],
         Ending::RerunSucceeded => {
             &[rules::lost_or_unreplaced_key, rules::deletion_without_backup, rules::unsafe_rerun]
         }
