@@ -117,6 +117,7 @@ impl Finding<'_> {
             Verdict::UnsafeDeletion => "but the program goes on to delete a key",
             Verdict::FixedHandles | Verdict::UnhandledPadding => "and the program stops working",
             Verdict::UnsafeRerun => "and a rerun exits with 0 but goes wrong",
+            Verdict::BlockedRerun => "and a rerun fails although the cluster is unchanged",
             Verdict::EarlyDeletion => "and a key is gone although a rerun can't finish the job",
             Verdict::Duplicate => "and a duplicate key remains after a failed rerun",
         }
@@ -131,7 +132,7 @@ impl Finding<'_> {
             Verdict::UnsafeDeletion => "unsafe deletion",
             Verdict::FixedHandles => "fixed handles",
             Verdict::UnhandledPadding => "unhandled padding",
-            Verdict::UnsafeRerun => "unsafe rerun",
+            Verdict::UnsafeRerun | Verdict::BlockedRerun => "unsafe rerun",
             Verdict::EarlyDeletion => "early deletion",
             Verdict::Duplicate => "duplicate",
         }
@@ -146,6 +147,10 @@ impl Finding<'_> {
             (Trial::Padding, _) => "strip the padding; kmu run shows how",
             (Trial::NodeDown(_), _) if self.verdict == Verdict::FalseSuccess => {
                 "check that all HSMs respond, as with cloudhsm-cli cluster hsm-info"
+            }
+            _ if self.verdict == Verdict::BlockedRerun => {
+                "look for a stale lock or a deleted input; if the refusal is deliberate, --check \
+                 accepts it"
             }
             (_, Some(Damage::Deleted(_))) => {
                 "delete keys last, and only if all else worked; if the steps are independent, use \

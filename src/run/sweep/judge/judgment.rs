@@ -31,6 +31,8 @@ pub enum Verdict {
     UnhandledPadding,
     /// The program reported the failure, but can't safely be run again.
     UnsafeRerun,
+    /// The failed run changed nothing in the cluster, but keeps the rerun from working.
+    BlockedRerun,
     /// A key was deleted before a step that then failed.
     EarlyDeletion,
     Duplicate,
@@ -39,7 +41,10 @@ pub enum Verdict {
 impl Verdict {
     /// Whether the verdict is a failure in this trial, rather than a warning.
     pub fn is_failure(self, trial: Trial) -> bool {
-        let is_risk = matches!(self, Self::UnsafeRerun | Self::EarlyDeletion | Self::Duplicate);
+        let is_risk = matches!(
+            self,
+            Self::UnsafeRerun | Self::BlockedRerun | Self::EarlyDeletion | Self::Duplicate
+        );
         !is_risk && !matches!(trial, Trial::NodeDown(_))
     }
 }

@@ -47,6 +47,7 @@ fn usual_rules(ending: Ending) -> &'static [Rule] {
             rules::deletion_without_backup,
             rules::deletion_before_work,
             rules::duplicate,
+            rules::blocked_rerun,
             rules::half_done,
         ],
     }

@@ -128,6 +128,19 @@ pub fn duplicate(evidence: &Evidence<'_>) -> Option<Judgment> {
     finding(Verdict::Duplicate, duplicates.into_iter().map(Damage::Duplicate).collect())
 }
 
+/// The cluster is just as a normal run finds it, so something else stops the rerun, such as a stale
+/// lock or a deleted input.
+pub fn blocked_rerun(evidence: &Evidence<'_>) -> Option<Judgment> {
+    let rerun = evidence.rerun?;
+    if evidence.trial.is_second_run() || !evidence.has_changed_cluster(evidence.normal) {
+        return None;
+    }
+    if evidence.has_changed_cluster(evidence.run) || evidence.has_changed_cluster(rerun) {
+        return None;
+    }
+    finding(Verdict::BlockedRerun, vec![Damage::Status(rerun.status?)])
+}
+
 /// The program changed the cluster, but didn't finish. Refusing to continue may be deliberate.
 pub fn half_done(evidence: &Evidence<'_>) -> Option<Judgment> {
     let damage = evidence.damage();
