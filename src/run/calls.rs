@@ -18,6 +18,8 @@ pub struct Call {
     pub client: String,
     /// The masked command, or the function's name.
     pub text: String,
+    /// The command without its arguments. Empty for a library's function.
+    pub name: String,
     pub requests: Vec<SentRequest>,
     /// `None` if the process ended first.
     pub result: Option<CallResult>,

@@ -9,6 +9,7 @@ use super::differences;
 use crate::files::private_dir::temp_dir;
 use crate::shell::input::secrets::MASK;
 use crate::shell::input::words::quoted;
+use crate::tools::cloudhsm_cli;
 use kmu_cluster_setup::run::journal::{Argument, CallResult, Difference, Event, Thread};
 
 /// `directory` is the directory that the program was started in.
@@ -72,7 +73,8 @@ impl Reader<'_> {
 
     fn begin_command(&mut self, thread: Thread, client: String, arguments: &[Argument]) {
         let words: Vec<_> = arguments.iter().map(|argument| self.files.word(argument)).collect();
-        self.begin(thread, Call { client, text: words.join(" "), ..Call::default() });
+        let name = command_name(&client, arguments);
+        self.begin(thread, Call { client, name, text: words.join(" "), ..Call::default() });
     }
 
     fn begin(&mut self, thread: Thread, call: Call) {
@@ -122,6 +124,22 @@ impl Reader<'_> {
         }
         false
     }
+}
+
+/// The words that name a command, such as `findKey` or `key list`.
+fn command_name(tool: &str, arguments: &[Argument]) -> String {
+    let mut words = Vec::new();
+    for argument in arguments {
+        match argument {
+            Argument::Text(word) if !word.starts_with('-') => words.push(word.as_str()),
+            _ => break,
+        }
+    }
+
+    if tool != cloudhsm_cli::NAME {
+        words.truncate(1);
+    }
+    words.join(" ")
 }
 
 /// Names files so that a report doesn't depend on the machine.

@@ -26,6 +26,8 @@ pub struct FailedRequest {
     pub request: SentRequest,
     /// The command or function that sent it.
     pub command: String,
+    /// The program's own name for it, such as `key list` for a `findKey` request.
+    name: String,
 }
 
 /// A trial that ended with a verdict.
@@ -73,7 +75,8 @@ impl FailedRequest {
         let (number, _) = trial.fault()?;
         let requests = run.calls.requests();
         let (request, call) = requests.into_iter().find(|(request, _)| request.number == number)?;
-        Some(Self { request: request.clone(), command: call.text.clone() })
+        let name = if call.name.is_empty() { &request.name } else { &call.name };
+        Some(Self { request: request.clone(), command: call.text.clone(), name: name.clone() })
     }
 }
 
@@ -86,13 +89,22 @@ impl Finding<'_> {
         format!("{}  {}, {}", self.label(), self.cause(), self.effect())
     }
 
+    /// The whole finding in one line.
+    pub fn brief(&self) -> String {
+        let mut line = format!("{}  {}", self.label(), self.verdict_name());
+        if let Some(failed) = &self.result.failed {
+            line += &format!(" at {}", failed.name);
+        }
+        format!("{line}; see --only '{}'", self.result.trial)
+    }
+
     fn label(&self) -> &'static str {
         if self.is_failure() { "FAIL" } else { "WARN" }
     }
 
     /// The start of the headline.
     fn cause(&self) -> String {
-        let name = self.result.failed.as_ref().map_or("", |failed| &failed.request.name);
+        let name = self.result.failed.as_ref().map_or("", |failed| &failed.name);
         match self.result.trial {
             Trial::Request(number, how) => format!("{name} (request {number}) {}", fails(how)),
             Trial::Outage(number) => {
@@ -139,15 +151,17 @@ impl Finding<'_> {
     }
 
     /// What to do about a finding, unless its failed command makes that clear.
-    pub fn advice(&self) -> Option<&'static str> {
+    /// `hsm_count` is the number of HSMs that are normally up.
+    pub fn advice(&self, hsm_count: usize) -> Option<String> {
         let advice = match (self.result.trial, self.damage.first()) {
             (Trial::Handles, _) => {
                 "read each handle from the output, or find the key by class and label"
             }
             (Trial::Padding, _) => "strip the padding; kmu run shows how",
-            (Trial::NodeDown(_), _) if self.verdict == Verdict::FalseSuccess => {
-                "check that all HSMs respond, as with cloudhsm-cli cluster hsm-info"
-            }
+            (Trial::NodeDown(_), _) if self.verdict == Verdict::FalseSuccess => &format!(
+                "stop unless all HSMs respond: \
+                 [ \"$(cloudhsm-cli cluster hsm-info | grep -c serial-number)\" -eq {hsm_count} ]"
+            ),
             _ if self.verdict == Verdict::BlockedRerun => {
                 "look for a stale lock or a deleted input; if the refusal is deliberate, --check \
                  accepts it"
@@ -161,7 +175,7 @@ impl Finding<'_> {
             }
             _ => return None,
         };
-        Some(advice)
+        Some(advice.to_owned())
     }
 
     pub fn details(&self) -> Vec<String> {

@@ -96,6 +96,7 @@ fn run_and_report(sweep: &Sweep<'_>) -> Result<Status, Error> {
         options,
         scenario: &testbed.scenario,
         results,
+        hsm_count: testbed.settings.nodes.iter().filter(|node| node.up).count(),
         normal: &normal.calls,
         normal_runs: if has_final_run { first_runs + 1 } else { first_runs },
         is_parallel: sweep.is_parallel.load(Ordering::Relaxed),

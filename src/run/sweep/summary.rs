@@ -15,11 +15,19 @@ use crate::shell::presentation::Format;
 use crate::tools::key_mgmt_util::output::json::failure_object;
 use kmu_cluster_setup::run::journal::RequestKind;
 
+/// How many groups of each verdict to print in full. A mistake in a loop has one per iteration.
+const FULL_GROUPS: usize = 2;
+
+/// How much of its damage the note about a half-done job lists.
+const NOTED_DAMAGE: usize = 4;
+
 pub struct Summary<'a> {
     pub options: &'a SweepOptions,
     pub scenario: &'a Scenario,
     /// The results, in the order of their trials.
     pub results: Vec<TrialResult>,
+    /// How many HSMs are up in a normal run.
+    pub hsm_count: usize,
     /// The calls of a normal run.
     pub normal: &'a Calls,
     pub normal_runs: usize,
@@ -68,7 +76,7 @@ impl Summary<'_> {
 
     fn lines(&self) -> Vec<String> {
         let groups = self.groups();
-        let mut lines: Vec<_> = groups.iter().flat_map(|group| self.group_lines(group)).collect();
+        let mut lines = self.finding_lines(&groups);
         for difference in self.differences() {
             lines.push(format!("warning: {}", escape_controls(&difference)));
         }
@@ -76,6 +84,26 @@ impl Summary<'_> {
             lines.push(format!("note: {}", escape_controls(&note)));
         }
         lines.push(self.totals(&groups));
+        lines
+    }
+
+    fn finding_lines(&self, groups: &[Group<'_>]) -> Vec<String> {
+        let mut lines = Vec::new();
+        let mut brief_lines = Vec::new();
+        for (index, group) in groups.iter().enumerate() {
+            let earlier =
+                groups[..index].iter().filter(|other| other[0].verdict == group[0].verdict);
+            if earlier.count() < FULL_GROUPS {
+                lines.extend(self.group_lines(group));
+            } else {
+                brief_lines.push(example(group).brief());
+            }
+        }
+
+        if !brief_lines.is_empty() {
+            lines.extend(brief_lines);
+            lines.push(String::new());
+        }
         lines
     }
 
@@ -102,7 +130,7 @@ impl Summary<'_> {
             }
         }
         details.extend(example.details());
-        if let Some(advice) = example.advice() {
+        if let Some(advice) = example.advice(self.hsm_count) {
             details.push(format!("hint: {advice}"));
         }
 
@@ -146,11 +174,23 @@ impl Summary<'_> {
     }
 
     fn half_done_note(&self) -> Option<String> {
-        let trials = self.trials_judged(&Judgment::HalfDone);
-        let first = trials.first()?;
+        let mut half_done = Vec::new();
+        for result in &self.results {
+            if let Judgment::HalfDone(damage) = &result.judgment {
+                half_done.push((result.trial, damage));
+            }
+        }
+        let (trial, damage) = half_done.first()?;
+
+        let mut details: Vec<_> =
+            damage.iter().take(NOTED_DAMAGE).map(ToString::to_string).collect();
+        if damage.len() > NOTED_DAMAGE {
+            details.push(format!("and {} more", damage.len() - NOTED_DAMAGE));
+        }
         Some(format!(
-            "in {}, the job is left half done and a rerun fails too; see --only '{first}'",
-            count(trials.len(), "trial")
+            "in {}, the job is left half done and a rerun fails too; see --only '{trial}' ({})",
+            count(half_done.len(), "trial"),
+            details.join("; ")
         ))
     }
 

@@ -10,7 +10,7 @@ pub enum Judgment {
     /// The program did no harm, although it may have reported a failure.
     Harmless,
     /// The rerun failed too, and the job is half done.
-    HalfDone,
+    HalfDone(Vec<Damage>),
     /// The program didn't exit in time, but may be right to wait.
     StillWaiting,
     /// The trial couldn't be carried out, because the program behaved differently this time.

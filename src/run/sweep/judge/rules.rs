@@ -147,7 +147,7 @@ pub fn half_done(evidence: &Evidence<'_>) -> Option<Judgment> {
     if damage.is_empty() || !evidence.has_changed_cluster(evidence.last()) {
         return None;
     }
-    Some(Judgment::HalfDone)
+    Some(Judgment::HalfDone(damage))
 }
 
 /// Judges a second run without a fault. It may refuse, or repeat or replace the first run's work,
