@@ -5,14 +5,14 @@ use std::collections::{HashMap, HashSet};
 
 use super::differences::{KnownDifference, Severity};
 use kmu_cluster_setup::cryptoki;
-use kmu_cluster_setup::run::journal::{CallResult, Difference, SentRequest};
+use kmu_cluster_setup::run::journal::{Argument, CallResult, Cause, Difference, SentRequest};
 use kmu_hsm::return_code::ReturnCode;
 
 /// The message for a program whose calls overlapped.
 pub const PARALLEL: &str = "the program made requests in parallel, so their order and numbers may \
     vary from run to run";
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Call {
     /// The tool or library. Empty if a library's call never ended.
     pub client: String,
@@ -20,17 +20,28 @@ pub struct Call {
     pub text: String,
     /// The command without its arguments. Empty for a library's function.
     pub name: String,
+    pub arguments: Vec<Argument>,
     pub requests: Vec<SentRequest>,
     /// `None` if the process ended first.
     pub result: Option<CallResult>,
     pub is_injected: bool,
     /// The handle of the key that the call wraps, exports or masks.
     pub exported: Option<u64>,
+    /// What the tool or library said about a failure.
+    pub reasons: Vec<String>,
+    pub cause: Option<Cause>,
+    /// Whether a library refused the call without sending a request.
+    pub is_refused: bool,
 }
 
 #[derive(Default)]
 pub struct Calls {
+    /// The calls that a report lists.
     pub list: Vec<Call>,
+    /// The calls that failed or were rejected, listed or not. Probes for attributes don't count.
+    pub failures: Vec<Call>,
+    /// Whether any tool or library ran, even without making a call.
+    pub has_client: bool,
     /// The number of the request that deleted each key, by handle.
     pub deletions: HashMap<u64, u64>,
     pub differences: Vec<Reliance>,
@@ -118,6 +129,20 @@ impl Call {
     pub fn has_failed(&self) -> bool {
         use CallResult::{Code, Failed, Pkcs11, Rejected};
         matches!(self.result, Some(Code(_) | Pkcs11(_) | Failed | Rejected))
+    }
+
+    /// Whether the call only asked for an attribute that the object lacks or hides.
+    pub fn is_probe(&self) -> bool {
+        let Some(CallResult::Pkcs11(code)) = self.result else { return false };
+        let only_reads =
+            !self.is_refused && self.requests.iter().all(|request| !request.has_effect);
+        only_reads && cryptoki::is_unavailable_attribute(code)
+    }
+
+    /// Whether a report lists the call.
+    pub fn is_listed(&self) -> bool {
+        let is_trivial = self.result == Some(CallResult::Unlisted) && self.requests.is_empty();
+        !is_trivial && !self.is_refused
     }
 
     /// The result as the report words it.

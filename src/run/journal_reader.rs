@@ -14,6 +14,7 @@ use kmu_cluster_setup::run::journal::{Argument, CallResult, Difference, Event, T
 
 /// `directory` is the directory that the program was started in.
 pub fn read_calls(events: Vec<(Thread, Event)>, directory: &Path) -> Calls {
+    let has_client = !events.is_empty();
     let mut reader = Reader {
         calls: Calls::default(),
         files: FileNames::new(directory),
@@ -26,10 +27,10 @@ pub fn read_calls(events: Vec<(Thread, Event)>, directory: &Path) -> Calls {
         reader.position += 1;
     }
 
-    let mut calls = Calls { overlapped: reader.has_overlap(), ..reader.calls };
-    calls
-        .list
-        .retain(|call| call.result != Some(CallResult::Unlisted) || !call.requests.is_empty());
+    let mut calls = Calls { overlapped: reader.has_overlap(), has_client, ..reader.calls };
+    let failures = calls.list.iter().filter(|call| call.has_failed() && !call.is_probe());
+    calls.failures = failures.cloned().collect();
+    calls.list.retain(Call::is_listed);
     calls
 }
 
@@ -52,11 +53,23 @@ impl Reader<'_> {
         }
 
         match event {
-            Event::Command(client, arguments) => self.begin_command(thread, client, &arguments),
+            Event::Command(client, arguments) => self.begin_command(thread, client, arguments),
             Event::Sent(request) => {
                 self.current_or_new(thread, &request.name).requests.push(request)
             }
             Event::Injected(name) => self.current_or_new(thread, &name).is_injected = true,
+            Event::Opened => {}
+            Event::Refused(name) => self.current_or_new(thread, &name).is_refused = true,
+            Event::Reason(reason) => {
+                if let Some(call) = self.current(thread) {
+                    call.reasons.push(reason);
+                }
+            }
+            Event::Cause(cause) => {
+                if let Some(call) = self.current(thread) {
+                    call.cause = Some(cause);
+                }
+            }
             Event::Ended(client, result) => self.end(thread, client, result),
             Event::Exported(handle) => {
                 if let Some(call) = self.current(thread) {
@@ -71,10 +84,13 @@ impl Reader<'_> {
         }
     }
 
-    fn begin_command(&mut self, thread: Thread, client: String, arguments: &[Argument]) {
+    fn begin_command(&mut self, thread: Thread, client: String, arguments: Vec<Argument>) {
         let words: Vec<_> = arguments.iter().map(|argument| self.files.word(argument)).collect();
-        let name = command_name(&client, arguments);
-        self.begin(thread, Call { client, name, text: words.join(" "), ..Call::default() });
+        let name = command_name(&client, &arguments);
+        self.begin(
+            thread,
+            Call { client, name, arguments, text: words.join(" "), ..Call::default() },
+        );
     }
 
     fn begin(&mut self, thread: Thread, call: Call) {

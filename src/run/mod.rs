@@ -7,6 +7,7 @@
 mod calls;
 pub mod differences;
 mod expected;
+mod explanation;
 mod item;
 mod journal_reader;
 mod key_state;

@@ -7,7 +7,7 @@ use signal_hook::consts::SIGINT;
 use super::calls::PARALLEL;
 use super::report::Report;
 use super::testbed::Testbed;
-use super::{Error, RunOptions, Scenario, Status, expected, report_file, stderr};
+use super::{Error, RunOptions, Scenario, Status, expected, explanation, report_file, stderr};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::presentation::Format;
 use crate::shell::warn;
@@ -52,6 +52,11 @@ pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<S
         }
     }
 
+    // With `--expect`, the status is 0 if the program failed just as it was expected to.
+    if format == Format::Text && status != Status::SUCCESS && run.has_failed_by_itself() {
+        run.explain(&testbed);
+    }
+
     if run.is_interrupted && run.status == Status::Killed(SIGINT) {
         Ok(run.status)
     } else if is_denied && status == Status::SUCCESS {
@@ -80,6 +85,20 @@ impl FinishedRun {
         match self.format {
             Format::Text => stderr::print_text(&format!("\n{}", self.text)),
             Format::Json => stderr::print_json(&self.text),
+        }
+    }
+
+    fn has_failed_by_itself(&self) -> bool {
+        let had_fault = self.report.calls.list.iter().any(|call| call.is_injected);
+        self.status != Status::SUCCESS && !self.is_interrupted && !had_fault
+    }
+
+    fn explain(&self, testbed: &Testbed) {
+        if let Some(failure) = explanation::last_failure(&self.report.calls) {
+            warn(&failure);
+        }
+        if let Some(advice) = explanation::cluster_advice(&self.report.calls, &testbed.before) {
+            warn(&advice);
         }
     }
 

@@ -48,7 +48,7 @@ pub struct Snapshot {
 pub struct User {
     name: String,
     #[serde(rename = "type")]
-    user_type: &'static str,
+    pub user_type: &'static str,
     /// What has changed since the run began, and what is unusual, such as `locked`.
     details: Vec<&'static str>,
     /// The HSMs that know the account in this state.

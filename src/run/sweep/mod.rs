@@ -75,8 +75,11 @@ fn run_and_report(sweep: &Sweep<'_>) -> Result<Status, Error> {
     let Sweep { options, testbed, format, .. } = *sweep;
     let first_runs = if options.only.is_some() { 1 } else { 2 };
     let normal = sweep.first_runs(first_runs)?;
-    for warning in normal_run::warnings(&normal, options, testbed)? {
+    for warning in normal_run::warnings(&normal) {
         warn(&warning);
+    }
+    for gap in normal_run::gaps(&normal, options, testbed)? {
+        warn(&gap);
     }
 
     let mut results = Vec::new();
@@ -129,12 +132,12 @@ impl Sweep<'_> {
     }
 
     fn normal_run(&self) -> Result<Observation, Error> {
-        let workspace = Workspace::new(self.options, self.testbed, &self.files)?;
+        let mut workspace = Workspace::new(self.options, self.testbed, &self.files)?;
         let mut run = self.observe(&workspace, "normal run", None)?;
         if run.has_succeeded() {
             run.failed_check = workspace.check()?;
         }
-        normal_run::check(&run, self.options)?;
+        normal_run::check(&run, &workspace.directory, self.options, self.testbed)?;
         Ok(run)
     }
 
@@ -245,7 +248,7 @@ impl Sweep<'_> {
     /// Runs a trial on a cluster in the state `before`, and compares it with the `normal` run.
     fn run_and_judge(
         &self,
-        workspace: Workspace<'_>,
+        mut workspace: Workspace<'_>,
         trial: Trial,
         before: &Snapshot,
         normal: &Observation,
@@ -288,7 +291,7 @@ impl Sweep<'_> {
     /// Runs the program a second time, and keeps that run as a standard if it changed nothing.
     fn plain_second_run(
         &self,
-        workspace: Workspace<'_>,
+        mut workspace: Workspace<'_>,
         first: &Observation,
     ) -> Result<TrialResult, Error> {
         let mut second = self.observe(&workspace, &Trial::SecondRun.to_string(), None)?;

@@ -1,5 +1,7 @@
 //! Checks that a program's normal runs, which have no fault of the sweep, can serve as its standard.
 
+use std::path::{Path, PathBuf};
+
 use super::observation::Observation;
 use super::options::SweepOptions;
 use crate::installation;
@@ -7,51 +9,69 @@ use crate::run::calls::Call;
 use crate::run::process::Status;
 use crate::run::snapshot::LOCKED;
 use crate::run::testbed::Testbed;
-use crate::run::{Error, untriggered};
-use kmu_cluster_setup::cryptoki;
-use kmu_cluster_setup::run::journal::CallResult;
+use crate::run::{Error, explanation, untriggered};
+use crate::shell::quoting::quoted;
+use kmu_cluster_setup::run::journal::{Argument, RequestKind};
 
 /// The most requests that a program may make. Each costs several runs of it.
 const MAX_REQUESTS: usize = 1000;
 
-/// Fails unless the run succeeded and made requests.
-pub fn check(run: &Observation, options: &SweepOptions) -> Result<(), Error> {
-    let refuse = |reason: String, output: &[String]| {
-        let quoted: String = output.iter().map(|line| format!("\n  | {line}")).collect();
-        Err(Error::Invalid(format!("without a fault, {reason}{quoted}")))
-    };
-    let (requests, seconds) = (run.calls.requests(), options.timeout);
-    let problem = match (run.status, failed_call(run)) {
-        (None, _) => Some(format!("the program didn't exit within {seconds} s; raise --timeout")),
-        (Some(status), _) if status != Status::SUCCESS => {
-            Some(format!("the program {status}{}", advice(options)))
+const EMPTY_INPUT: &str = "Its standard input was empty, and it had no terminal. To give each run \
+    the same input, use:\n  kmu sweep --copy FILE -- sh -c 'PROGRAM < FILE'";
+
+const COPY: &str = "It runs in a new directory, so add any files that it needs with --copy PATH";
+
+/// Fails unless the run succeeded and made requests. `directory` is its working directory.
+pub fn check(
+    run: &Observation,
+    directory: &Path,
+    options: &SweepOptions,
+    testbed: &Testbed,
+) -> Result<(), Error> {
+    if let Some(problem) = problem(run, options) {
+        let mut lines = vec![format!("without a fault, {problem}{}", quote(&run.output))];
+        if let Some(failure) = explanation::last_failure(&run.calls) {
+            lines.push(failure);
         }
-        _ if requests.is_empty() => Some(format!("the program made no request{}", advice(options))),
-        // A program that already fails, as with a wrong password, survives every fault.
-        (_, Some(failure)) if requests.iter().all(|(_, call)| call.has_failed()) => {
-            Some(format!("no request succeeded ({failure})"))
-        }
-        _ => None,
-    };
-    if let Some(problem) = problem {
-        return refuse(problem, &run.output);
+        lines.extend(advice(run, directory, options, testbed));
+        return Err(Error::Invalid(lines.join("\n")));
     }
+
     if let Some(check) = &run.failed_check {
-        let what =
-            check.exceeded.map_or("failed".into(), |it| format!("didn't exit within {it} s"));
-        return refuse(format!("the --check command {what}"), &check.output);
+        let problem = match check.exceeded {
+            Some(seconds) => format!("didn't exit within {seconds} s"),
+            None => String::from("failed"),
+        };
+        let output = quote(&check.output);
+        return Err(Error::Invalid(format!(
+            "without a fault, the --check command {problem}{output}"
+        )));
     }
-    match requests.len() {
-        ..=MAX_REQUESTS => Ok(()),
-        count => Err(Error::Invalid(format!(
+
+    let count = run.calls.requests().len();
+    if count > MAX_REQUESTS {
+        return Err(Error::Invalid(format!(
             "the program made {count} requests, but a sweep is limited to {MAX_REQUESTS}; give it \
              less to do"
-        ))),
+        )));
     }
+    Ok(())
 }
 
-/// What is suspicious about a run. With `--deny-warnings`, a gap in the sweep's coverage is an error.
-pub fn warnings(
+/// What is suspicious about a run, but may be deliberate.
+pub fn warnings(run: &Observation) -> Vec<String> {
+    let mut warnings = Vec::new();
+    if let Some(failure) = first_failure(run) {
+        warnings.push(format!("a call fails even without a fault ({failure})"));
+    }
+    if has_only_logged_in(run) {
+        warnings.push(format!("the program only logged in. {EMPTY_INPUT}"));
+    }
+    warnings
+}
+
+/// The parts of the program that the sweep can't test. With `--deny-warnings`, any is an error.
+pub fn gaps(
     run: &Observation,
     options: &SweepOptions,
     testbed: &Testbed,
@@ -63,36 +83,107 @@ pub fn warnings(
     if compares_keys && !testbed.inspector.is_unlocked() {
         gaps.push(format!("most attributes can't be compared, because {LOCKED}"));
     }
-    if let Some(gap) = gaps.first().filter(|_| options.deny_warnings) {
+
+    if options.deny_warnings
+        && let Some(gap) = gaps.first()
+    {
         return Err(Error::Invalid(format!("{gap} (--deny-warnings)")));
     }
-    // A failed call isn't a gap, because it may be deliberate.
-    let failure = failed_call(run).map(|it| format!("a call fails even without a fault ({it})"));
-    Ok(failure.into_iter().chain(gaps).collect())
+    Ok(gaps)
 }
 
-/// The first call that the cluster refused, other than a probe for an attribute, and its result.
-fn failed_call(run: &Observation) -> Option<String> {
-    let is_probe = |call: &Call| {
-        matches!(call.result, Some(CallResult::Pkcs11(code)) if cryptoki::is_unavailable_attribute(code))
-            && call.requests.iter().all(|request| !request.has_effect)
+/// Why the program didn't work, if it didn't.
+fn problem(run: &Observation, options: &SweepOptions) -> Option<String> {
+    let Some(status) = run.status else {
+        return Some(format!(
+            "the program didn't exit within {} s; raise --timeout",
+            options.timeout
+        ));
     };
-    let mut calls = run.calls.list.iter();
-    let call = calls.find(|call| call.has_failed() && !call.is_rejected() && !is_probe(call))?;
+    if status != Status::SUCCESS {
+        return Some(format!("the program {status}"));
+    }
+
+    let requests = run.calls.requests();
+    if requests.is_empty() {
+        return Some(String::from("the program made no request"));
+    }
+    // A program that already fails, as with a wrong password, survives every fault.
+    if requests.iter().all(|(_, call)| call.has_failed()) {
+        return Some(format!("no request succeeded ({})", first_failure(run)?));
+    }
+    None
+}
+
+/// The first call that the cluster or a library refused, and its result.
+fn first_failure(run: &Observation) -> Option<String> {
+    let call = run.calls.failures.iter().find(|call| !call.is_rejected())?;
     Some(format!("{}: {}", call.text, call.result_text()))
 }
 
-/// How a sweep differs from the user's shell, for a program that doesn't work in one.
-fn advice(options: &SweepOptions) -> String {
-    let mut advice = String::from("; its standard input was empty, and it had no terminal");
-    if options.copy.is_empty() {
-        advice += "\nIt runs in a new directory, so add the files that it needs with --copy PATH.";
+/// Whether the program at most logged in and out, as a tool does when it has no input.
+fn has_only_logged_in(run: &Observation) -> bool {
+    let mut requests = run.calls.list.iter().flat_map(|call| &call.requests);
+    run.calls.failures.is_empty()
+        && requests.all(|request| matches!(request.kind, RequestKind::Login | RequestKind::Logout))
+}
+
+/// What to try for a program that doesn't work in a sweep.
+fn advice(
+    run: &Observation,
+    directory: &Path,
+    options: &SweepOptions,
+    testbed: &Testbed,
+) -> Vec<String> {
+    if let Some(advice) = explanation::cluster_advice(&run.calls, &testbed.before) {
+        return vec![advice];
     }
-    if !installation::is_installed() {
-        advice += "\nIf it uses the tools in /opt/cloudhsm, run kmu install as root.";
+    if let Some(call) = run.calls.failures.last()
+        && let Some(path) = uncopied_path(call, directory)
+    {
+        let path = quoted(&path.to_string_lossy());
+        return vec![format!("The program runs in a new directory, so add --copy {path}")];
     }
-    if options.jobs > 1 {
-        advice += "\nIf its runs share a file or a port, leave out --jobs.";
+
+    let mut advice = Vec::new();
+    // If the last call worked, the program failed for a reason that kmu can't see.
+    let ended_with_failure = run.calls.list.last().is_some_and(Call::has_failed);
+    if !ended_with_failure {
+        let setup_files = if testbed.scenario.setup.is_some() {
+            ", including those that --setup writes"
+        } else {
+            ""
+        };
+        advice.push(format!("{COPY}{setup_files}."));
+    }
+    if !run.calls.has_client && !installation::is_installed() {
+        advice
+            .push(String::from("If it uses the tools in /opt/cloudhsm, run kmu install as root."));
+    }
+    if options.jobs > 1 && !ended_with_failure {
+        advice.push(String::from("If its runs share a file or a port, leave out --jobs."));
+    }
+    if has_only_logged_in(run) {
+        advice.push(EMPTY_INPUT.to_owned());
     }
     advice
+}
+
+/// A file of this call, or a directory above it, that the current directory has but the run's
+/// `directory` lacks.
+fn uncopied_path(call: &Call, directory: &Path) -> Option<PathBuf> {
+    for argument in &call.arguments {
+        let Argument::File(_, file) = argument else { continue };
+        let Ok(relative) = Path::new(file).strip_prefix(directory) else { continue };
+        for path in relative.ancestors() {
+            if path.exists() && !directory.join(path).exists() {
+                return Some(Path::new(".").join(path));
+            }
+        }
+    }
+    None
+}
+
+fn quote(output: &[String]) -> String {
+    output.iter().map(|line| format!("\n  | {line}")).collect()
 }

@@ -22,7 +22,7 @@ pub struct Workspace<'a> {
     options: &'a SweepOptions,
     testbed: &'a Testbed,
     copy: ClusterCopy,
-    directory: PathBuf,
+    pub directory: PathBuf,
     program: Vec<OsString>,
     /// Whether to print each run's output and report.
     pub is_shown: bool,
@@ -78,7 +78,7 @@ impl<'a> Workspace<'a> {
     }
 
     /// Runs the `--check` command, if there is one.
-    pub fn check(mut self) -> Result<Option<FailedCheck>, Error> {
+    pub fn check(&mut self) -> Result<Option<FailedCheck>, Error> {
         let Some(check) = &self.options.check else { return Ok(None) };
         self.copy.clear_faults()?;
         let Execution { status, output, .. } =

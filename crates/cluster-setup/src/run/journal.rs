@@ -3,11 +3,13 @@
 
 use std::cell::Cell;
 use std::ffi::OsString;
+use std::fmt::Display;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use kmu_hsm::return_code::ReturnCode;
 use serde::{Deserialize, Serialize};
 
 use super::Run;
@@ -22,6 +24,8 @@ thread_local! {
     };
     /// Whether the journal has events of a call that this thread hasn't ended yet.
     static IS_IN_CALL: Cell<bool> = const { Cell::new(false) };
+    /// Whether the current call's input has a word that may be a password.
+    static HAS_SECRET: Cell<bool> = const { Cell::new(false) };
 }
 
 /// A process ID and a thread number. A thread makes one call at a time.
@@ -30,6 +34,8 @@ pub type Thread = (u32, u64);
 /// Something that a thread did. A call is a tool's command or a library's function.
 #[derive(Serialize, Deserialize)]
 pub enum Event {
+    /// A tool or library opened the cluster.
+    Opened,
     /// A tool, identified by its name, began a command.
     Command(String, Vec<Argument>),
     /// The current call sent a request. In a library, the first request begins the call.
@@ -45,6 +51,13 @@ pub enum Event {
         /// The number of the request.
         request: u64,
     },
+    /// The current call failed for this reason, in the words of the tool or library.
+    Reason(String),
+    /// The current call failed in a way that a run has advice for.
+    Cause(Cause),
+    /// A library's function with this name failed before it sent a request. This begins a call that
+    /// reports don't list.
+    Refused(String),
     /// The current call ended in a tool or a library, identified by its name.
     Ended(String, CallResult),
     /// The process couldn't connect, because no HSM was up.
@@ -88,6 +101,10 @@ pub enum RequestKind {
     Use,
     /// The group `login`.
     Login,
+    /// The group `logout`.
+    Logout,
+    /// The group `find`.
+    Find,
     /// Any other group.
     Other,
 }
@@ -111,6 +128,31 @@ pub enum CallResult {
     Skipped,
     /// The command ended the session, or only printed help.
     Unlisted,
+}
+
+/// A reason for a failure that may lie in how the run was set up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Cause {
+    /// The credentials are missing or wrong.
+    Credentials,
+    /// The key doesn't exist.
+    MissingKey,
+    /// The cluster is already activated.
+    Activated,
+}
+
+impl Cause {
+    /// The cause that an HSM's return code implies, if any.
+    #[must_use]
+    pub fn of_code(code: ReturnCode) -> Option<Self> {
+        match code {
+            ReturnCode::NOT_LOGGED_IN
+            | ReturnCode::LOGIN_FAILURE
+            | ReturnCode::UNKNOWN_USER_NAME => Some(Self::Credentials),
+            ReturnCode::INVALID_HANDLE => Some(Self::MissingKey),
+            _ => None,
+        }
+    }
 }
 
 /// A way in which kmu's tools are more forgiving than the real ones.
@@ -158,15 +200,44 @@ pub fn note(event: impl FnOnce() -> Event) {
     }
 }
 
+/// Whether the journal has events of a call that this thread hasn't ended yet.
+#[must_use]
+pub fn is_in_call() -> bool {
+    is_kept() && IS_IN_CALL.get()
+}
+
+/// Notes why the current call failed. `reason` must not quote a password.
+pub fn note_reason(reason: &dyn Display) {
+    if is_in_call() {
+        note(|| Event::Reason(reason.to_string()));
+    }
+}
+
+/// Like [`note_reason`], for a message that may quote the call's input. It is dropped if that input
+/// may contain a password.
+pub fn note_message(message: &dyn Display) {
+    if !HAS_SECRET.get() {
+        note_reason(message);
+    }
+}
+
+/// Makes [`note_message`] drop the current call's messages, because they may quote a password that
+/// isn't among its arguments.
+pub fn withhold_messages() {
+    HAS_SECRET.set(true);
+}
+
 /// Ends the current call of the tool or library `client`, if the journal has any of its events.
 pub fn end_call(client: &str, result: impl FnOnce() -> CallResult) {
-    if is_kept() && IS_IN_CALL.get() {
+    if is_in_call() {
         note(|| Event::Ended(client.to_owned(), result()));
     }
 }
 
 pub(super) fn join(run: &'static Run) {
-    JOINED.get_or_init(|| run);
+    if JOINED.set(run).is_ok() {
+        note(|| Event::Opened);
+    }
 }
 
 impl Run {
@@ -183,20 +254,32 @@ impl Run {
 
     /// Notes that a tool refused its command line, before it opened the cluster.
     pub fn note_rejection(&self, tool: &str, arguments: Vec<Argument>) {
+        self.note_usage_error(tool, arguments, None);
+    }
+
+    /// Like [`Run::note_rejection`], with the tool's message, to which [`note_message`]'s rule applies.
+    pub fn note_usage_error(&self, tool: &str, arguments: Vec<Argument>, message: Option<String>) {
         // If the journal is gone, the run has ended and nobody would read it.
         let _ = self.append(Event::Command(tool.to_owned(), arguments));
+        if !HAS_SECRET.get()
+            && let Some(message) = message
+        {
+            let _ = self.append(Event::Reason(message));
+        }
         let _ = self.append(Event::Ended(tool.to_owned(), CallResult::Rejected));
     }
 
     pub(super) fn append(&self, event: Event) -> io::Result<()> {
-        match event {
-            Event::Command(..) | Event::Sent(_) | Event::Injected(_) => IS_IN_CALL.set(true),
+        match &event {
+            Event::Command(_, arguments) => {
+                IS_IN_CALL.set(true);
+                HAS_SECRET.set(arguments.contains(&Argument::Secret));
+            }
+            Event::Sent(_) | Event::Injected(_) | Event::Refused(_) => IS_IN_CALL.set(true),
             Event::Ended(..) => IS_IN_CALL.set(false),
-            Event::Exported(_)
-            | Event::Deleted { .. }
-            | Event::Unreachable
-            | Event::Forgave(..) => {}
+            _ => {}
         }
+
         let thread: Thread = (std::process::id(), THREAD.with(|thread| *thread));
         let mut line = serde_json::to_vec(&(thread, event))?;
         line.push(b'\n');

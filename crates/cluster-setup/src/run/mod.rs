@@ -363,6 +363,8 @@ fn sent_request(request: &Request<'_>, number: u64) -> SentRequest {
         Operation::Create => RequestKind::Create,
         Operation::Use => RequestKind::Use,
         Operation::Login => RequestKind::Login,
+        Operation::Logout => RequestKind::Logout,
+        Operation::Find => RequestKind::Find,
         _ => RequestKind::Other,
     };
     let name = request.info.command.to_owned();
