@@ -42,6 +42,8 @@ pub struct Calls {
     pub failures: Vec<Call>,
     /// Whether any tool or library ran, even without making a call.
     pub has_client: bool,
+    /// How each new key was created, by handle.
+    pub creations: HashMap<u64, Creation>,
     /// The number of the request that deleted each key, by handle.
     pub deletions: HashMap<u64, u64>,
     pub differences: Vec<Reliance>,
@@ -49,6 +51,13 @@ pub struct Calls {
     pub was_unreachable: bool,
     /// Whether calls that sent requests overlapped in time.
     pub overlapped: bool,
+}
+
+pub struct Creation {
+    /// The number of the request.
+    pub request: u64,
+    /// The label that the key had at first.
+    pub label: String,
 }
 
 /// A difference from AWS that the program relied on.

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use super::calls::{Call, Calls, Reliance};
+use super::calls::{Call, Calls, Creation, Reliance};
 use super::differences;
 use crate::files::private_dir::temp_dir;
 use crate::shell::input::secrets::MASK;
@@ -75,6 +75,9 @@ impl Reader<'_> {
                 if let Some(call) = self.current(thread) {
                     call.exported = Some(handle);
                 }
+            }
+            Event::Created { handle, request, label } => {
+                self.calls.creations.insert(handle, Creation { request, label });
             }
             Event::Deleted { handle, request } => {
                 self.calls.deletions.insert(handle, request);

@@ -44,6 +44,15 @@ pub enum Event {
     Injected(String),
     /// The current call wraps, exports or masks the key with this handle.
     Exported(u64),
+    /// The current call created a key.
+    Created {
+        /// The key's handle.
+        handle: u64,
+        /// The number of the request.
+        request: u64,
+        /// The key's label.
+        label: String,
+    },
     /// The current call deleted a persistent key.
     Deleted {
         /// The key's handle.

@@ -341,6 +341,14 @@ impl Coordinator for Member {
         Ok(index)
     }
 
+    fn note_creation(&self, key: Handle, label: &str) {
+        journal::note(|| Event::Created {
+            handle: key.0,
+            request: LATEST.get(),
+            label: label.to_owned(),
+        });
+    }
+
     fn note_deletion(&self, key: Handle) {
         journal::note(|| Event::Deleted { handle: key.0, request: LATEST.get() });
     }

@@ -29,6 +29,9 @@ pub trait Coordinator: Send + Sync + UnwindSafe + RefUnwindSafe {
     /// As [`Coordinator::advance`]. The request then fails.
     fn admit(&self, request: &Request<'_>, faults: &[Fault]) -> io::Result<Option<usize>>;
 
+    /// Notes that this thread's latest request has created a key.
+    fn note_creation(&self, _key: Handle, _label: &str) {}
+
     /// Notes that this thread's latest request has deleted a persistent key.
     fn note_deletion(&self, _key: Handle) {}
 

@@ -82,7 +82,26 @@ impl Evidence<'_> {
         if successors.is_empty() || !self.cluster().keys_named(name).is_empty() {
             return false;
         }
-        !successors.iter().any(|handle| self.cluster().has_key(*handle))
+        !successors.iter().any(|handle| self.has_counterpart(*handle, name.class))
+    }
+
+    /// Whether the trial left the key that has this handle in a normal run, under any label.
+    fn has_counterpart(&self, handle: u64, class: u8) -> bool {
+        let Some(creation) = self.normal.calls.creations.get(&handle) else {
+            // The key existed before the run.
+            return self.cluster().has_key(handle);
+        };
+
+        // Up to the fault, keys get the same handles as in a normal run. After it, any key can.
+        let is_before_fault =
+            self.trial.fault().is_some_and(|(failed, _)| creation.request <= failed);
+        let has_same_handle = is_before_fault && !self.trial.blocks(creation.request);
+        if has_same_handle && self.cluster().has_key(handle) {
+            return true;
+        }
+
+        let first_name = KeyName { class, label: creation.label.clone() };
+        self.cluster().keys_named(&first_name).iter().any(|other| !self.before.has_key(*other))
     }
 
     /// The keys that a normal run backs up, but neither the run nor the rerun did. New keys don't

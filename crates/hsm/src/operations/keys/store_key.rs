@@ -331,10 +331,17 @@ impl Admitted<'_> {
     /// Stores new keys, either all or none, and returns them with their handles.
     fn create_keys(&mut self, keys: Vec<OpenKey>, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
         let new = NewKeys::check(self, keys)?;
-        match self.handles_without_lock(&new) {
-            Some(handles) => self.store_in_session(&new, handles),
-            None => self.store_in_cluster(&new, check),
+        let created = match self.handles_without_lock(&new) {
+            Some(handles) => self.store_in_session(&new, handles)?,
+            None => self.store_in_cluster(&new, check)?,
+        };
+
+        if let Some(coordinator) = self.session.coordinator() {
+            for key in &created {
+                coordinator.note_creation(key.handle, key.label.as_str());
+            }
         }
+        Ok(created)
     }
 
     /// Assigns handles to session keys without locking the database, if possible.
