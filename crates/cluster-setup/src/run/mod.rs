@@ -73,6 +73,7 @@ struct State {
 }
 
 /// How far a run has come.
+#[derive(Default)]
 pub struct Progress(State);
 
 impl Progress {

@@ -9,6 +9,10 @@
 mod evidence;
 mod judgment;
 mod rules;
+#[cfg(test)]
+mod test_support;
+#[cfg(test)]
+mod tests;
 
 use evidence::Ending;
 pub use evidence::Evidence;
