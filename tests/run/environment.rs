@@ -26,7 +26,7 @@ fn exit_status_is_that_of_the_program_or_tells_why_it_did_not_run() {
         ("run --fault sing:down ./script", 125, "unknown command \"sing\""),
         ("run --expect nothing ./script", 125, "create it with --report"),
         ("run --report script ./script", 125, "which is the program"),
-        ("run --report script sh script", 125, "which is the program's first argument"),
+        ("run --report script sh script", 125, "which is one of the program's arguments"),
         ("run --report keys.txt --setup keys.txt ./script", 125, "which --setup reads"),
         ("run --report no/report ./script", 125, "no: No such file"),
     ] {
@@ -176,4 +176,26 @@ fn background_processes_fail_after_the_run_and_create_no_cluster() {
     assert!(scratch.read("open").contains("0x40000040"), "{}", scratch.read("open"));
     assert!(scratch.read("late").contains("the kmu run that started this process has ended"));
     assert_eq!(temporary_files(&scratch), 0);
+}
+
+#[test]
+fn tool_in_the_runs_bin_directory_needs_no_environment_unless_it_names_another_cluster() {
+    for (variables, options, added) in [
+        ("", "", 1),
+        ("PATH=/usr/bin", "", 1),
+        ("KMU_STATE=other", "", 0),
+        ("", "--state other", 0),
+    ] {
+        let scratch = scratch_with(&format!(
+            "env -i HOME=\"$HOME\" {variables} \"$(command -v kmu)\" {options} --login --strict \
+             genSymKey -t 31 -s 16 -l new"
+        ));
+        let report = crate::report(&scratch, &[]);
+        assert_eq!(report["status"], 0);
+        assert_eq!(
+            report["keys"]["added"].as_array().unwrap().len(),
+            added,
+            "{variables}{options}"
+        );
+    }
 }

@@ -5,12 +5,15 @@ mod changes;
 mod clients;
 mod copy;
 mod environment;
+mod explanations;
 mod faults;
+mod originals;
 mod pkcs11;
 mod processes;
 mod report;
 mod sweep;
 mod trials;
+mod varying;
 
 use kmu_test_support::{Finished, LOGIN, Scratch};
 use serde_json::Value;
@@ -18,13 +21,17 @@ use serde_json::Value;
 /// The keys that the scripts start with: a pair with the handles 6 and 7, and an AES key, 8.
 const SETUP: &str = "genECCKeyPair -i 2 -l v1\ngenSymKey -t 31 -s 32 -l backup\n";
 
+/// Lets a script run `cloudhsm-cli` commands as a crypto user.
+const CREDENTIALS: &str = "export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=example_user:example_pwd";
+
 #[test]
 fn child_processes_report_output_and_failures() {
     kmu_test_support::child::self_test(&[pkcs11::PROGRAMS]);
 }
 
 /// A scratch directory with `keys.txt`, an empty `tmp`, and a `script` that runs `body`. The script
-/// can call `hsm COMMAND…` to run a command, and `must COMMAND…` to exit if it fails.
+/// can call `hsm COMMAND…` to run a command, `must COMMAND…` to exit if it fails, and `once` to exit
+/// if an earlier run in the same directory has changed the keys.
 fn scratch_with(body: &str) -> Scratch {
     let scratch = Scratch::new();
     std::fs::create_dir(scratch.path("tmp")).unwrap();
@@ -36,7 +43,8 @@ fn scratch_with(body: &str) -> Scratch {
 fn write_script(scratch: &Scratch, body: &str) {
     let must = r#"must() { out=$(hsm "$@") || exit 1; case $out in *"returned: 0x"[1-9a-f]*) exit 1; esac; }"#;
     let hsm = format!(r#"hsm() {{ key_mgmt_util singlecmd {LOGIN} "$@"; }}"#);
-    scratch.write_script("script", &format!("#!/bin/sh\n{hsm}\n{must}\n{body}\n"));
+    let once = r#"once() { now=$(kmu cluster keys); mkdir -p "once/$(echo "$now" | cksum)"; [ $(ls once | wc -l) = 1 ] || exit 1; }"#;
+    scratch.write_script("script", &format!("#!/bin/sh\n{hsm}\n{must}\n{once}\n{body}\n"));
 }
 
 fn command(scratch: &Scratch, arguments: &[&str]) -> std::process::Command {

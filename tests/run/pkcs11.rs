@@ -35,6 +35,7 @@ fn program() {
         }
         "data" => create(CKO_DATA, &[(CKA_PRIVATE, &[CK_FALSE])]),
         "private" => create(CKO_DATA, &[(CKA_PRIVATE, &[CK_TRUE])]),
+        "incomplete" => create(CKO_SECRET_KEY, &[]),
         "destroy" => call!(library, C_DestroyObject(session, object())),
         "copy" => call!(library, C_CopyObject(session, object(), renamed.as_mut_ptr(), 1, &mut 0)),
         "rename" => call!(library, C_SetAttributeValue(session, object(), renamed.as_mut_ptr(), 1)),

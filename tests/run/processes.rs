@@ -105,3 +105,13 @@ fn script_without_an_interpreter_line_runs_even_with_an_empty_tmpdir() {
         Finished(kmu.env("TMPDIR", "").output().unwrap()).succeeded();
     }
 }
+
+#[test]
+#[ignore = "needs strace"]
+fn early_return_from_waitid_makes_kmu_sleep_between_polls() {
+    let scratch = scratch_with("until grep -q nanosleep calls; do :; done");
+    let mut strace = scratch.program("timeout");
+    strace.args(["60", "strace", "-f", "-o", "calls", "-e", "trace=waitid,/nanosleep"]);
+    strace.args(["-e", "inject=waitid:retval=0:when=1"]).arg(kmu_test_support::kmu());
+    Finished(strace.args(["run", "./script"]).output().unwrap()).succeeded();
+}

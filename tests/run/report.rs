@@ -375,3 +375,73 @@ fn expect_reads_a_report_of_several_megabytes() {
     assert!(scratch.read("report").len() > 1 << 20);
     on_script(&scratch, "run", &["--expect", "report"]).succeeded();
 }
+
+#[test]
+fn report_overwrites_an_argument_only_if_it_is_empty_or_a_report() {
+    let scratch = scratch_with("hsm findKey");
+    for argument in ["file", "./tmp/../file", "--input=file"] {
+        let run = |format| {
+            kmu(
+                &scratch,
+                &["run", "--output", format, "--report", "file", "sh", "-e", "script", argument],
+            )
+        };
+        for contents in [&b"key"[..], b"\n", b"\xff\x00", b"{\"keys\": []}", b"Requests\n"] {
+            scratch.write("file", contents);
+            assert_eq!(run("text").status(), 125, "{argument}: {contents:?}");
+            assert_eq!(std::fs::read(scratch.path("file")).unwrap(), contents);
+        }
+
+        scratch.write("file", "");
+        for format in ["text", "json", "text"] {
+            run(format).succeeded();
+        }
+    }
+}
+
+#[test]
+fn diff_shows_added_requests_without_the_ones_that_they_renumber() {
+    let steps: Vec<_> = (0..6).map(|number| format!("hsm findKey -l {number}")).collect();
+    for format in ["text", "json"] {
+        let scratch = scratch_with(&steps.join("\n"));
+        on_script(&scratch, "run", &["--output", format, "--report", "saved"]).succeeded();
+        for position in [0, 3] {
+            let mut longer = steps.clone();
+            longer.insert(position, String::from("hsm listUsers"));
+            write_script(&scratch, &longer.join("\n"));
+
+            let finished = on_script(&scratch, "run", &["--output", format, "--expect", "saved"]);
+            let diff = finished.stderr();
+            assert_eq!(finished.status(), 1);
+            assert!(diff.contains("listUsers") && !diff.contains(" - "), "{diff}");
+            assert!(
+                diff.ends_with("overwrite saved, pass it to --report instead of --expect.\n"),
+                "{diff}"
+            );
+        }
+    }
+}
+
+#[test]
+fn report_that_differs_only_in_a_number_fails_and_shows_it() {
+    let scratch = scratch_with("hsm findKey");
+    on_script(&scratch, "run", &["--report", "saved"]).succeeded();
+    scratch.write("saved", scratch.read("saved").replace(" 2 ", " 9 "));
+    let finished = on_script(&scratch, "run", &["--expect", "saved"]);
+    assert!(
+        finished.status() == 1 && finished.stderr().contains("-       9 "),
+        "{}",
+        finished.stderr()
+    );
+}
+
+#[test]
+fn json_report_stays_valid_under_github_actions() {
+    let scratch = scratch_with("hsm genSymKey -t 31 -s 16 -l 'key##[1]'");
+    let mut run = crate::command(&scratch, &["run", "--output", "json", "./script"]);
+    let errors =
+        String::from_utf8(run.env("GITHUB_ACTIONS", "true").output().unwrap().stderr).unwrap();
+    let report: serde_json::Value = serde_json::from_str(&errors).unwrap();
+    assert_eq!(report["keys"]["added"][0]["label"], "key##[1]");
+    assert!(!errors.contains("##["), "{errors}");
+}

@@ -5,7 +5,7 @@ use kmu_test_support::{Finished, LOGIN, Scratch};
 use serde_json::{Value, json};
 
 use crate::processes::interrupted;
-use crate::{kmu, on_script, report, scratch_with, write_script};
+use crate::{CREDENTIALS, kmu, on_script, report, scratch_with, write_script};
 
 /// Sweeps `script`, and returns the exit status and the findings.
 pub fn sweep(scratch: &Scratch, options: &[&str]) -> (i32, Vec<Value>) {
@@ -57,9 +57,8 @@ fn script_fails_its_sweep_exactly_where_a_check_is_removed() {
                 true => format!("hsm {step} > /dev/null || exit 1\n"),
                 false => format!("must {step}\n"),
             };
-            // The script refuses to run twice, which is one way to make a rerun safe.
-            String::from("mkdir started || exit 1\n")
-                + &steps.iter().enumerate().map(line).collect::<String>()
+            // The script refuses to repeat a change, which is one way to make a rerun safe.
+            String::from("once\n") + &steps.iter().enumerate().map(line).collect::<String>()
         };
         let scratch = scratch_with(&script(None));
         assert_eq!(sweep(&scratch, &["--deny-warnings"]), (0, Vec::new()), "{steps:?}");
@@ -225,7 +224,7 @@ fn key_deleted_by_the_second_run_is_reported_as_lost() {
 fn other_attributes_users_and_empty_files_make_a_different_outcome() {
     let generate = "genSymKey -t 31 -s 16 -l new";
     let scratch = scratch_with(&format!(
-        "mkdir started || exit 1; out=$(hsm {generate}) || exit 1
+        "once; out=$(hsm {generate}) || exit 1
         case $out in *0x90*) must {generate} -nex ;; *0x40000040*) exit 1 ;; esac
         mkdir d; : > d/out; hsm listUsers | grep alice > d/out; :"
     ));
@@ -278,7 +277,7 @@ fn every_attribute_is_part_of_the_outcome() {
 #[test]
 fn key_material_is_not_part_of_the_outcome_but_an_exponent_is() {
     let scratch = scratch_with(
-        "mkdir started || exit 1; e=65537; (must logoutHSM) || e=65539
+        "once; e=65537; (must logoutHSM) || e=65539
         must genRSAKeyPair -m 2048 -e $e -l rsa",
     );
     let (_, found) = verdicts(&scratch, &[]);
@@ -336,7 +335,7 @@ fn calls_that_overlap_only_in_a_trial_get_a_note() {
 }
 
 #[test]
-fn hang_in_the_second_run_is_a_failure() {
+fn hang_in_the_rerun_is_a_failure() {
     let scratch = scratch_with(&format!(
         "mkdir started 2>&- || sleep 600; ! key_mgmt_util singlecmd {LOGIN} | grep -q 0x90"
     ));
@@ -379,11 +378,7 @@ fn programs_that_cannot_be_judged_are_refused() {
     let many = format!("(echo {LOGIN}; yes listUsers | head -n 1000) | key_mgmt_util");
     let counted = "echo >> \"$HOME/runs\"; n=$(wc -l < \"$HOME/runs\")";
     for (body, options, message) in [
-        (
-            "must findKey; echo oops; exit 3",
-            &[][..],
-            "the program exited with 3; its standard input was empty",
-        ),
+        ("must findKey; echo oops; exit 3", &[][..], "the program exited with 3"),
         ("echo oops", &[], "made no request"),
         ("key_mgmt_util singlecmd findKey; :", &[], "no request succeeded (findKey: 0xa0)"),
         (
@@ -439,4 +434,37 @@ fn each_run_gets_its_own_copy_of_the_files() {
     kmu(&scratch, &[&["sweep"], &copies[..], &["sh", "script"]].concat()).succeeded();
     kmu(&scratch, &["sweep", "--copy", ".", "sh", "script"]).succeeded();
     assert_eq!(scratch.read("data/input"), "text");
+}
+
+#[test]
+fn mistake_in_a_loop_gets_two_full_findings_under_the_scripts_own_command() {
+    let scratch = scratch_with(&format!(
+        "{CREDENTIALS}; for name in a b c d; do cloudhsm-cli key list > out && mv out $name; done; :"
+    ));
+    let printed = on_script(&scratch, "sweep", &["--jobs", "2"]).stdout();
+    let unindented: Vec<_> =
+        printed.lines().filter(|line| line.starts_with(char::is_alphanumeric)).collect();
+    assert_eq!(
+        unindented,
+        [
+            "FAIL  key list (request 2) fails, but the program exits with 0",
+            "FAIL  key list (request 4) fails, but the program exits with 0",
+            "FAIL  false success at key list; see --only 'request 6: stop before'",
+            "FAIL  false success at key list; see --only 'request 8: stop before'",
+            "8 requests, 24 runs: 4 failures, 0 warnings"
+        ]
+    );
+}
+
+#[test]
+fn git_files_and_locked_directories_are_not_part_of_the_outcome() {
+    for step in [
+        "mkdir -p a/.git; echo > $(mktemp -p a/.git)",
+        "mkdir -p a; echo | tee a/key; chmod 600 a",
+        "mkdir -p a; chmod 0 a",
+        "trap 'chmod 0 .' EXIT",
+    ] {
+        let scratch = scratch_with(&format!("{step}; must findKey"));
+        assert_eq!(sweep(&scratch, &["--deny-warnings"]), (0, Vec::new()), "{step}");
+    }
 }

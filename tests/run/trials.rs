@@ -11,7 +11,6 @@ use crate::{on_script, scratch_with};
 const FUNCTIONS: &str = r#"
 try() { (must "$@"); }
 count() { must findKey -l $1; n=$(echo "$out" | sed -n 's/.*keys present:* \([0-9]*\).*/\1/p'); }
-once() { mkdir started || exit 1; }
 "#;
 
 const CREATE: &str = "genSymKey -t 31 -s 16 -l new";
@@ -141,10 +140,9 @@ fn padded_signatures_have_the_full_length_end_with_zero_and_verify() {
 fn node_down_finds_a_user_who_is_missing_from_it() {
     let create = "set -e; export CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:admin_pwd
         cloudhsm-cli user create --username carol --role crypto-user --password carol_pwd";
-    assert_clean(
-        &format!("{create}; [ $(cloudhsm-cli cluster hsm-info | grep -c serial-number) = 3 ]"),
-        &[],
-    );
+    let printed = on_script(&script(create), "sweep", &["--only", "node 1 down"]).stdout();
+    let (_, hint) = printed.split_once("hint: stop unless all HSMs respond: ").unwrap();
+    assert_clean(&format!("set -e; {}; {create}", hint.lines().next().unwrap()), &[]);
     assert_finds(create, &["warning in node: false success, missing: the user carol (CU)"]);
 }
 
@@ -261,7 +259,38 @@ fn job_that_stays_half_done_gets_one_note() {
     );
     assert_eq!(
         text(&format!("once; must {CREATE}; must {WRAP}")),
-        "note: in 6 trials, the job is left half done and a rerun fails too; see --only 'request 2: stop after'\n\
+        "note: in 6 trials, the job is left half done and a rerun fails too; see --only 'request 2: stop after' (missing: the file wrapped)\n\
          4 requests, 17 runs: 0 failures, 0 warnings\n"
     );
+}
+
+#[test]
+fn handles_are_tried_for_new_users_only_on_request() {
+    let scratch = script(
+        "grep -o 'scatters_handles\":true' \"$KMU_RUN/state.json\" >> ~/trials
+        CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:admin_pwd \
+        cloudhsm-cli user create --username carol --role crypto-user --password carol_pwd",
+    );
+    for (options, count) in [(&[][..], 0), (&["--only", "handles"], 1)] {
+        on_script(&scratch, "sweep", options).succeeded();
+        assert_eq!(scratch.read("trials").lines().count(), count);
+    }
+}
+
+#[test]
+fn stale_lock_blocks_the_rerun_unless_a_check_accepts_that() {
+    let job = format!("count new; [ $n = 1 ] || must {CREATE}");
+    assert_clean(&format!("mkdir lock || exit; trap 'rmdir lock' EXIT; {job}"), &[]);
+    let stale = format!("mkdir lock || exit; {job}; rmdir lock");
+    assert_finds(&stale, &["warning in request: unsafe rerun, the program exited with 1"]);
+    assert_clean(&stale, &["--check", "true"]);
+}
+
+#[test]
+fn temporary_key_does_not_hide_a_lost_key() {
+    let scratch = script(&format!(
+        "must {CREATE}; must deleteKey -k 8; must genSymKey -t 31 -s 16 -l backup"
+    ));
+    let (status, findings) = sweep(&scratch, &["--only", "request 6: stop before"]);
+    assert_eq!((status, &findings[0]["verdict"]), (1, &"lost key".into()));
 }

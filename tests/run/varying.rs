@@ -1,0 +1,69 @@
+//! `kmu sweep --varying`, for programs that generate their labels, IDs or file names.
+
+use serde_json::json;
+
+use crate::sweep::{reproduce, sweep};
+use crate::{CREDENTIALS, on_script, pkcs11, scratch_with};
+
+const CREATE: &str = "genSymKey -t 31 -s 16";
+
+/// Writes a file whose name differs in more than its digits.
+const EXPORT: &str = "exportPubKey -k 6 -out $(echo $$ | tr 0-9 a-j)";
+
+#[test]
+fn refusal_ends_with_a_command_that_sweeps_the_program() {
+    let set = format!("{CREDENTIALS}; cloudhsm-cli key set-attribute --filter key-reference=0x8");
+    for (body, names) in [
+        (format!("must {CREATE} -l key-$$"), "labels"),
+        (format!("must {CREATE} -l key -id $$"), "ids"),
+        (format!("must {EXPORT}"), "files"),
+        (format!("must {CREATE} -l key-$$ -id $$; must {EXPORT}"), "labels,ids,files"),
+        (format!("{set} --name label --value old-$$"), "labels"),
+        (format!("{set} --name id --value $(printf 0x%08x $$)"), "ids"),
+        (format!("{}; p11 certificate web-$$ $$", pkcs11::function()), "labels"),
+    ] {
+        let scratch = scratch_with(&body);
+        let refused = on_script(&scratch, "sweep", &["--jobs", "2"]);
+        let command = format!("kmu sweep --setup keys.txt --varying {names} --jobs 2 -- ./script");
+        assert_eq!(refused.status(), 2, "{body}");
+        assert!(refused.stderr().ends_with(&format!("\n  {command}\n")), "{}", refused.stderr());
+        reproduce(&scratch, &json!({ "reproduce": command })).succeeded();
+    }
+}
+
+#[test]
+fn other_differences_get_no_such_command() {
+    let scratch = scratch_with(&format!("mkdir ~/ran || nex=-nex; must {CREATE} -l key-$$ $nex"));
+    let errors = on_script(&scratch, "sweep", &[]).stderr();
+    assert!(
+        errors.ends_with("with --check COMMAND.\n") && !errors.contains("--varying"),
+        "{errors}"
+    );
+}
+
+#[test]
+fn everything_else_is_still_compared_and_findings_can_be_reproduced() {
+    for (body, detail) in [
+        (format!("hsm {CREATE} -l key-$$"), "missing: a secret key with a new label"),
+        (format!("hsm {EXPORT}"), "missing: a file"),
+        (String::from("hsm deleteKey -k 8"), "extra: the secret key \"backup\""),
+        (
+            format!("once; must deleteKey -k 8; must {CREATE} -l backup -id $$"),
+            "lost: the secret key \"backup\"",
+        ),
+    ] {
+        let scratch = scratch_with(&body);
+        let (status, findings) = sweep(&scratch, &["--varying", "labels,ids,files"]);
+        assert_eq!((status, &findings[0]["details"]), (1, &json!([detail])), "{body}");
+        assert!(reproduce(&scratch, &findings[0]).stdout().contains(detail), "{body}");
+    }
+}
+
+#[test]
+fn second_run_gets_faults_unless_labels_vary() {
+    let scratch = scratch_with(&format!("must findKey; once; must {CREATE} -l key -id $$"));
+    for (names, status) in [("ids", 0), ("ids,labels", 2)] {
+        let options = ["--varying", names, "--only", "second run, request 2: stop before"];
+        assert_eq!(on_script(&scratch, "sweep", &options).status(), status, "{names}");
+    }
+}
