@@ -82,8 +82,14 @@ pub fn dropped_variables(state: Option<&OsStr>) -> Option<&'static Variables> {
 /// programs clear their environment.
 pub(crate) fn run_directory() -> Option<&'static RunDirectory> {
     static FOUND: OnceLock<Option<RunDirectory>> = OnceLock::new();
-    let named = || exported(RUN).map(|path| RunDirectory::new(path.into()));
-    FOUND.get_or_init(|| named().or_else(RunDirectory::on_path)).as_ref()
+    FOUND.get_or_init(find_run_directory).as_ref()
+}
+
+fn find_run_directory() -> Option<RunDirectory> {
+    match exported(RUN) {
+        Some(path) => Some(RunDirectory::new(path.into())),
+        None => RunDirectory::of_program().or_else(RunDirectory::on_path),
+    }
 }
 
 fn exported(name: impl AsRef<OsStr>) -> Option<OsString> {

@@ -19,7 +19,7 @@ pub type Variables = BTreeMap<String, OsString>;
 #[derive(Clone)]
 pub struct RunDirectory {
     path: PathBuf,
-    /// Whether the directory was found on the `PATH`.
+    /// Whether the directory was found through its `bin`, rather than named by a variable.
     is_inferred: bool,
 }
 
@@ -32,6 +32,13 @@ impl RunDirectory {
     /// processes fail instead of using the default cluster.
     pub(crate) fn on_path() -> Option<Self> {
         let bin = env::split_paths(&env::var_os("PATH")?).find(|entry| is_own_run_bin(entry))?;
+        Some(Self { path: bin.parent()?.to_owned(), is_inferred: true })
+    }
+
+    /// Finds the run through whose `bin` directory this process was started.
+    pub(crate) fn of_program() -> Option<Self> {
+        let program = std::path::absolute(env::args_os().next()?).ok()?;
+        let bin = program.parent().filter(|directory| is_own_run_bin(directory))?;
         Some(Self { path: bin.parent()?.to_owned(), is_inferred: true })
     }
 
