@@ -29,7 +29,7 @@ use super::terminal::Terminal;
 use super::terminal::password;
 use super::terminal::typed_input::TypedInput;
 use super::tool::{Console, NoAnswer, Tool};
-use kmu_cluster_setup::run::journal::Difference;
+use kmu_cluster_setup::run::journal::{self, Difference};
 use kmu_cluster_setup::text::Utf8;
 use kmu_hsm::user::PASSWORD_LENGTH;
 
@@ -429,6 +429,7 @@ impl Console for ShellConsole {
     }
 
     fn note_error(&mut self, error: &str) {
+        journal::note_message(&error);
         self.line.error = Some(error.trim_end().to_owned());
     }
 

@@ -8,6 +8,7 @@ use super::context::Context;
 use super::response::{Failure, reference};
 use crate::shell::presentation::Persona;
 use kmu_client::MIN_HSMS;
+use kmu_cluster_setup::run::journal::Cause;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::{Key, KeyType, ML_DSA};
@@ -292,7 +293,10 @@ impl Context<'_> {
              key.",
             matches.total
         );
-        if matches.handles.is_empty() || self.console.presentation().persona == Persona::RealTool {
+        if matches.handles.is_empty() {
+            return Failure::new(reason).caused_by(Cause::MissingKey);
+        }
+        if self.console.presentation().persona == Persona::RealTool {
             return Failure::new(reason);
         }
 

@@ -7,7 +7,7 @@ use super::completion::{command_of, option_of, takes_several};
 use super::secrecy::secrecy;
 use crate::shell::input::words::Word;
 use crate::shell::journal::{self, Replaced, ValueKind};
-use kmu_cluster_setup::run::journal::Argument;
+use kmu_cluster_setup::run::journal::{Argument, allow_messages, is_kept};
 
 /// The options whose values are data.
 const DATA_OPTIONS: [&str; 4] = ["aad", "data", "iv", "signature"];
@@ -39,6 +39,24 @@ pub fn arguments(words: &[Word]) -> Vec<Argument> {
     }
 
     journal::arguments(&words, secrecy(&words), &replaced)
+}
+
+/// Notes that a command line is valid. From here on, no message quotes the value of `--password`,
+/// so the messages are safe unless another word may be a password too.
+pub fn note_parsed(words: &[Word]) {
+    if !is_kept() {
+        return;
+    }
+
+    let password_option = Argument::Text(String::from("--password"));
+    let mut is_password = false;
+    for argument in arguments(words) {
+        if argument == Argument::Secret && !is_password {
+            return;
+        }
+        is_password = argument == password_option;
+    }
+    allow_messages();
 }
 
 /// Splits each `--option=value` into two words, so that both spellings give the same report.

@@ -6,6 +6,7 @@ use crate::shell::output::escape::escape_json;
 use crate::shell::tool::Console;
 use crate::tools::key_view::Numbering;
 use kmu_client::Error;
+use kmu_cluster_setup::run::journal::{self, Cause, Event};
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Reason, Status};
@@ -18,6 +19,8 @@ pub struct Failure {
     reason: String,
     /// A hint printed on standard error, so that `reason` can keep the real tool's wording.
     advice: Option<String>,
+    /// Lets `kmu run` suggest one of its options.
+    cause: Option<Cause>,
 }
 
 #[derive(Serialize)]
@@ -45,17 +48,25 @@ pub fn done(message: &str) -> CommandResult {
 
 impl Failure {
     pub fn new(reason: impl Into<String>) -> Self {
-        Self { reason: reason.into(), advice: None }
+        Self { reason: reason.into(), advice: None, cause: None }
     }
 
     /// Creates a failure with `advice`, a hint that is printed separately on standard error.
     pub fn with_advice(reason: impl Into<String>, advice: impl Into<String>) -> Self {
-        Self { reason: reason.into(), advice: Some(advice.into()) }
+        Self { reason: reason.into(), advice: Some(advice.into()), cause: None }
+    }
+
+    pub fn caused_by(self, cause: Cause) -> Self {
+        Self { cause: Some(cause), ..self }
     }
 
     /// Prints the JSON error response. If the failure has `advice`, prints that to standard error.
     pub fn print(&self, console: &mut dyn Console) {
+        if let Some(cause) = self.cause {
+            journal::note(|| Event::Cause(cause));
+        }
         console.note_error(&self.reason);
+
         console.print_failure(&self.text());
         if let Some(advice) = &self.advice {
             console.warn(advice);
@@ -146,12 +157,16 @@ impl From<Status> for Failure {
             return Self::with_advice("HSM is disconnected", "an injected fault ended the session");
         }
         if let Some(reason) = status.reason().and_then(explain) {
-            return Self { reason, advice: advice(&status) };
+            return Self { reason, advice: advice(&status), cause: Cause::of_code(status.code) };
         }
         if let Some(reason) = kmu_client::fips_mode_hint(&status) {
             return Self::with_advice(sentence(&reason), FIPS_ADVICE);
         }
-        Self { reason: message(&status), advice: advice(&status) }
+        Self {
+            reason: message(&status),
+            advice: advice(&status),
+            cause: Cause::of_code(status.code),
+        }
     }
 }
 

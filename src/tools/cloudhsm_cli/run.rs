@@ -23,6 +23,7 @@ use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::environment_login::{log_in_with, send_login};
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use crate::tools::start::{RawArguments, Start};
+use kmu_cluster_setup::run::journal::note_message;
 use kmu_cluster_setup::{Error, Opened};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::store::CLI_HISTORY_NAME;
@@ -51,7 +52,7 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     let cluster = match invocation.cluster(start) {
         Ok(cluster) => cluster,
         Err(reason) => {
-            note_rejection(start, &invocation.words);
+            note_rejection(start, &invocation.words, &reason);
             fail(&reason);
             return Ok(Ended::CommandFailed);
         }
@@ -129,15 +130,15 @@ impl Invocation {
 /// Prints the help, the version or a usage error, and exits.
 fn exit(start: &Start, words: &[Word], error: &clap::Error) -> ! {
     if error.use_stderr() {
-        note_rejection(start, words);
+        note_rejection(start, words, error);
     }
     exit_with(error)
 }
 
 /// Tells `kmu run` that the command line was rejected.
-fn note_rejection(start: &Start, words: &[Word]) {
+fn note_rejection(start: &Start, words: &[Word], reason: &dyn Display) {
     if let Some(run) = start.cluster.run() {
-        run.note_rejection(NAME, super::journal::arguments(words));
+        run.note_usage_error(NAME, super::journal::arguments(words), Some(reason.to_string()));
     }
 }
 
@@ -175,9 +176,11 @@ fn run_command(
     journal::begin(NAME, || Some(super::journal::arguments(&words)));
     if let Some(failure) = invalid_values::combined_failure(&matches, &clusters.current().client) {
         print(&failure.text())?;
+        note_message(&failure.reason());
         return Ok(Ended::CommandFailed);
     }
 
+    super::journal::note_parsed(&words);
     let mut succeeded = false;
     run_standalone(presentation, |console| {
         succeeded = clusters.execute(console, command, fault_name, LoginSource::Environment);

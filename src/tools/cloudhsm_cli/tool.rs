@@ -21,7 +21,7 @@ use crate::tools::completion_source::CompletionSource;
 use crate::tools::key_view::{self, Numbering};
 use crate::tools::passwords;
 use kmu_client::Client;
-use kmu_cluster_setup::run::journal::Argument;
+use kmu_cluster_setup::run::journal::{Argument, note_message};
 use kmu_hsm::return_code::ReturnCode;
 
 /// The default prompt.
@@ -129,6 +129,8 @@ fn print_help_or_error(error: &clap::Error, console: &mut dyn Console) -> Outcom
         console.print(&text);
         return Outcome::Helped;
     }
+
+    note_message(&text);
     // There is nowhere left to report a failed write to standard error.
     let _ = io::stderr().write_all(escape_commands(&without_passwords(&text)).as_bytes());
     Outcome::Refused
@@ -226,6 +228,7 @@ impl Tool for CloudhsmCli {
             return Outcome::Refused;
         }
 
+        journal::note_parsed(&words);
         let succeeded =
             self.execute(line.command, line.fault_name, line.cluster_id.as_deref(), console);
         if succeeded { Outcome::Ran(ReturnCode::SUCCESS) } else { Outcome::Refused }

@@ -7,6 +7,7 @@ use super::reply::Reply;
 use crate::shell::Hint;
 use crate::shell::input::words::Word;
 use crate::shell::tool::{Console, Outcome};
+use kmu_cluster_setup::run::journal;
 use kmu_hsm::AttributeDump;
 
 #[derive(Default)]
@@ -77,6 +78,12 @@ impl Presenter for Printer {
         if let Reply::Rejected(reason) = reply {
             console.note_error(reason);
         }
+        if journal::is_kept() {
+            for detail in reply.details() {
+                journal::note_message(&detail);
+            }
+        }
+
         if console.presentation().is_json() {
             self.output.collect(&mut self.record, reply);
             self.details.extend(reply.details());

@@ -236,6 +236,11 @@ pub fn withhold_messages() {
     HAS_SECRET.set(true);
 }
 
+/// Lets [`note_message`] keep the current call's messages, because they can't quote its password.
+pub fn allow_messages() {
+    HAS_SECRET.set(false);
+}
+
 /// Ends the current call of the tool or library `client`, if the journal has any of its events.
 pub fn end_call(client: &str, result: impl FnOnce() -> CallResult) {
     if is_in_call() {

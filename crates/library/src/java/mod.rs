@@ -76,6 +76,9 @@ fn handle(request: &[u8]) -> Vec<u8> {
         Ok(output)
     });
 
+    if let Err(error) = &result {
+        journal::note_reason(&error.reason);
+    }
     journal::end_call("Java", || match &result {
         Ok(_) => CallResult::Ok,
         Err(Error { code: Some(code), .. }) => CallResult::Code(code.0),

@@ -42,7 +42,7 @@ use zeroize::Zeroizing;
 
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::ffi::library_path;
-use crate::pkcs11::log::end_call;
+use crate::pkcs11::log::{end_call, note_failure};
 use libcrypto::LoadError;
 
 /// The settings that distinguish the emulated products: AWS's two engines, AWS's provider and
@@ -212,6 +212,7 @@ fn run<T>(name: &'static str, operation: impl FnOnce(&Client) -> Result<T>) -> R
             Ok(value)
         }
         Err(error) => {
+            note_failure(name, error.code, &error.reason);
             end_call("OpenSSL", error.code);
             Err(log_failure(name, &error))
         }

@@ -3,12 +3,32 @@
 use cryptoki_sys::*;
 use kmu_client::{Frontend, Logger};
 use kmu_cluster_setup::client_file::Level;
-use kmu_cluster_setup::run::journal::{self, CallResult};
+use kmu_cluster_setup::run::journal::{self, CallResult, Cause, Event};
 use kmu_cluster_setup::{cryptoki, environment};
 
 /// This library's configuration and log.
 pub static FRONTEND: Frontend =
     Frontend::new("pkcs11", Logger::new("cloudhsm_pkcs11", environment::PKCS11_LOG));
+
+/// The functions that create an object.
+const CREATING: [&str; 6] = [
+    "C_CopyObject", "C_CreateObject", "C_DeriveKey", "C_GenerateKey", "C_GenerateKeyPair",
+    "C_UnwrapKey",
+];
+
+/// Tells `kmu run` why a call failed. Programs routinely probe with calls that the library refuses
+/// by itself, so of those, only creations and logins are noted.
+pub fn note_failure(function: &str, code: CK_RV, reason: &str) {
+    let is_wrong_pin = matches!(code, CKR_PIN_INCORRECT | CKR_PIN_INVALID | CKR_PIN_LEN_RANGE);
+    if !journal::is_in_call() && (is_wrong_pin || CREATING.contains(&function)) {
+        journal::note(|| Event::Refused(function.to_owned()));
+    }
+
+    journal::note_reason(&reason);
+    if is_wrong_pin || code == CKR_USER_NOT_LOGGED_IN {
+        journal::note(|| Event::Cause(Cause::Credentials));
+    }
+}
 
 /// Notes a call's return code for the report of `kmu run`. `library` is the name to show there.
 pub fn end_call(library: &str, code: CK_RV) {

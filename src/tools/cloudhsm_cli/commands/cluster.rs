@@ -2,6 +2,7 @@
 
 use super::mtls::Mtls;
 use super::prelude::*;
+use kmu_cluster_setup::run::journal::Cause;
 use kmu_hsm::information::FipsState;
 use kmu_hsm::user::{LoginType, UserType};
 use kmu_hsm::{HsmInformation, HsmType};
@@ -45,7 +46,7 @@ fn activate(context: &mut Context<'_>, password: Option<String>) -> CommandResul
     let users = context.users()?;
     let Some(officer) = users.iter().find(|user| user.user_type == UserType::PrecryptoOfficer)
     else {
-        return Err(Failure::new("Cluster has already been activated"));
+        return Err(Failure::new("Cluster has already been activated").caused_by(Cause::Activated));
     };
     let factory_users = context.connection.session().vendor().first_users();
     let factory_password = factory_users

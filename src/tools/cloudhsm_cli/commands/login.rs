@@ -6,6 +6,7 @@ use super::prelude::*;
 use super::{NamedUser, Role};
 use crate::shell::{Presentation, check_password};
 use crate::tools::cloudhsm_cli::connection::Connection;
+use kmu_cluster_setup::run::journal::{self, Cause};
 
 #[derive(Args)]
 pub struct LoginArgs {
@@ -85,10 +86,15 @@ fn log_in_with_variables(
     let Ok(pin) = env::var(pin_name) else { return Ok(()) };
 
     let role = Role::from_str(&role, false).map_err(|_| {
+        // The variable holds a password if the two were swapped.
+        journal::withhold_messages();
+        journal::note_reason(&format_args!("{role_name} must be crypto-user or admin."));
         Failure::new(format!("{role_name} is crypto-user or admin, but not {role:?}."))
+            .caused_by(Cause::Credentials)
     })?;
     let (name, password) = kmu_client::name_and_password(&pin).ok_or_else(|| {
         Failure::new(format!("{pin_name} is USERNAME:PASSWORD, but it has no colon."))
+            .caused_by(Cause::Credentials)
     })?;
 
     check_password(pin_name, password, presentation);

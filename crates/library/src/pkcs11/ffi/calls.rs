@@ -21,6 +21,9 @@ pub fn call(name: &str, run: impl FnOnce(()) -> Result<()>) -> CK_RV {
     };
 
     log::write_result(name, code, reason);
+    if code != CKR_OK {
+        log::note_failure(name, code, reason);
+    }
     log::end_call("PKCS#11", code);
     code
 }
