@@ -187,7 +187,7 @@ impl<'a> FileNames<'a> {
     }
 
     fn name(&mut self, path: &Path) -> String {
-        let is_temporary = self.temporary.as_ref().is_some_and(|it| path.starts_with(it));
+        let is_temporary = self.temporary.as_ref().is_some_and(|root| path.starts_with(root));
         if !is_temporary && let Ok(relative) = path.strip_prefix(self.directory) {
             return quoted(&relative.to_string_lossy());
         }

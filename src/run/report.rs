@@ -92,7 +92,8 @@ impl Report {
         if !testbed.inspector.is_unlocked() && !keys.is_empty() {
             notes.push(format!("some attributes are shown as ?, because {LOCKED}"));
         }
-        if !testbed.inspector.is_unlocked() && items.marked().any(|(_, it)| it.is_unreadable()) {
+        if !testbed.inspector.is_unlocked() && items.marked().any(|(_, item)| item.is_unreadable())
+        {
             notes.push(format!("some records are unreadable, because {LOCKED}"));
         }
         Ok(Self { calls, keys, users, items, warnings, notes, status })
@@ -214,7 +215,7 @@ impl<T: Clone + PartialEq> Changes<T> {
     }
 
     fn marked(&self) -> impl Iterator<Item = (char, &T)> {
-        self.removed.iter().map(|it| ('-', it)).chain(self.added.iter().map(|it| ('+', it)))
+        self.removed.iter().map(|item| ('-', item)).chain(self.added.iter().map(|item| ('+', item)))
     }
 }
 

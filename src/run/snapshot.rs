@@ -63,8 +63,8 @@ impl Inspector {
 
         // Use default settings, because the configured ones might make the cluster unreachable.
         let reachable = Settings { users: Vec::new(), ..Settings::default() };
-        let session =
-            Cluster::open(reachable, store, Clock::System, None).and_then(|it| it.session());
+        let session = Cluster::open(reachable, store, Clock::System, None)
+            .and_then(|opened| opened.session());
         let mut session = session.map_err(administration::Error::from)?;
 
         let credentials = known_credentials(&DocumentedPasswords::new(settings));
@@ -98,6 +98,7 @@ impl Inspector {
         for handle in view.find_keys(&KeyFilter::default())? {
             // Skip a key that a background process has deleted meanwhile.
             let Some(mut stored) = view.key(handle)? else { continue };
+            // A migration re-encrypts every key, which must not look like a change.
             if self.will_migrate {
                 stored.sealed.clear();
             }
@@ -107,9 +108,14 @@ impl Inspector {
             key_rows.insert(handle, row.with_id(id_text(&stored.index.id)));
         }
 
-        let users = self.users(&user_rows, before.map_or(&user_rows, |it| &it.user_rows));
+        let earlier_rows = match before {
+            Some(before) => &before.user_rows,
+            None => &user_rows,
+        };
+        let users = self.users(&user_rows, earlier_rows);
         let entries = inventory::read(&view, self.reader.as_ref())?.into_iter();
-        let items: Vec<_> = entries.map(|it| Item::new(it, &user_rows, &self.nodes)).collect();
+        let items: Vec<_> =
+            entries.map(|entry| Item::new(entry, &user_rows, &self.nodes)).collect();
         Ok(Snapshot { keys, key_rows, users, items, user_rows })
     }
 

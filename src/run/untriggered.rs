@@ -12,9 +12,14 @@ pub fn warnings(scenario: &Scenario, progress: &Progress) -> Vec<String> {
         Ok(settings) => settings,
         Err(reason) => return vec![reason],
     };
+
     let mut lines = scenario.session.fault.clone();
-    let file = scenario.session.faults.as_ref().and_then(|file| read_text(file).ok());
-    lines.extend(file.iter().flat_map(|text| text.lines()).map(|line| line.trim().to_owned()));
+    if let Some(file) = &scenario.session.faults
+        && let Ok(text) = read_text(file)
+    {
+        lines.extend(text.lines().map(|line| line.trim().to_owned()));
+    }
+
     let unused = progress.untriggered(&settings.faults);
     let (indexes, others) = untriggered(&lines, unused, &settings.nodes, progress.elapsed());
     let listed = indexes.into_iter().map(|index| format!("the fault {:?}", lines[index]));

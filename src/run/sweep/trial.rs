@@ -104,7 +104,9 @@ impl Trial {
     pub fn blocks(self, number: u64) -> bool {
         match self {
             Self::Outage(start) => number >= start,
-            _ => self.fault().is_some_and(|(it, how)| it == number && how != Failure::StopAfter),
+            _ => self
+                .fault()
+                .is_some_and(|(failed, how)| failed == number && how != Failure::StopAfter),
         }
     }
 

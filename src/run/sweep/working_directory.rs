@@ -184,7 +184,9 @@ impl<'a> Template<'a> {
             }
         }
 
-        for source in WalkDir::new(&root).into_iter().filter_entry(|it| it.path() != temporary) {
+        for source in
+            WalkDir::new(&root).into_iter().filter_entry(|entry| entry.path() != temporary)
+        {
             self.signals.check()?;
             let source = source.map_err(walk_error)?;
             let below = source.path().components().skip(root.components().count());

@@ -262,7 +262,8 @@ impl Run {
     pub fn events(&self) -> io::Result<Vec<(Thread, Event)>> {
         let text = fs::read(self.journal_file())?;
         // A background process may be in the middle of writing the last line.
-        let lines = text.split_inclusive(|byte| *byte == b'\n').filter(|it| it.ends_with(b"\n"));
+        let lines =
+            text.split_inclusive(|byte| *byte == b'\n').filter(|line| line.ends_with(b"\n"));
         Ok(lines.map(serde_json::from_slice).collect::<Result<_, _>>()?)
     }
 
