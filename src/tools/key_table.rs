@@ -113,10 +113,6 @@ impl Row {
         }
     }
 
-    pub fn label(&self) -> &str {
-        &self.label
-    }
-
     pub fn with_id(self, id: String) -> Self {
         Self { id, ..self }
     }
