@@ -15,7 +15,7 @@ use crate::recording::{Recording, prompt};
 use crate::shell::input::secrets::MASK;
 use crate::shell::input::words::{quoted, split};
 use crate::shell::inspect::program_hint;
-use crate::shell::tool::Outcome;
+use crate::shell::tool::LineOutcome;
 use crate::tools::command_names;
 use crate::tools::key_mgmt_util::commands::BUILT_IN_COMMANDS;
 use crate::tools::key_mgmt_util::output::OutputFormat;
@@ -177,7 +177,7 @@ fn missing_login(
     users: &[InitialUser],
 ) -> Option<String> {
     let code = ReturnCode::NOT_LOGGED_IN;
-    if result.outcome != Some(Outcome::Ran(code)) || step.expects(&code.text()) {
+    if result.outcome != Some(LineOutcome::Ran(code)) || step.expects(&code.text()) {
         return None;
     }
 
@@ -198,7 +198,7 @@ fn failed_login((step, result): Failure<'_>, plan: &Plan, users: &[InitialUser])
         Some(_) => mgmt_input::login(line, step),
         None => input::login(line, step),
     }?;
-    let Some(Outcome::Ran(code)) = result.outcome else { return None };
+    let Some(LineOutcome::Ran(code)) = result.outcome else { return None };
     let is_masked = password.is_none_or(|password| *password == MASK);
 
     let is_initial_user = users.iter().any(|user| user.name.eq_ignore_ascii_case(&name));

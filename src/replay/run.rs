@@ -25,7 +25,7 @@ use crate::shell::input::words;
 use crate::shell::inspect::{self, Inspection};
 use crate::shell::memory_io::{MAX_OUTPUT_LENGTH, MemoryIo};
 use crate::shell::recorder::recorded_files::PublicFiles;
-use crate::shell::tool::Outcome;
+use crate::shell::tool::LineOutcome;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::key_mgmt_util::output::varying::without_key_material;
 use crate::tools::key_mgmt_util::output::{Item, OutputFormat};
@@ -56,7 +56,7 @@ pub struct StepResult {
     heading: String,
     pub printed: Vec<String>,
     /// The command's outcome; `None` for the step that covers the output before the first prompt.
-    pub outcome: Option<Outcome>,
+    pub outcome: Option<LineOutcome>,
     pub handles: Vec<HandleArgument>,
     /// The diff, with 0-based indexes into the recording's lines.
     pub hunks: Vec<Hunk>,
@@ -169,7 +169,7 @@ impl Playback {
 }
 
 impl StepResult {
-    fn new(heading: String, printed: &str, outcome: Option<Outcome>) -> Self {
+    fn new(heading: String, printed: &str, outcome: Option<LineOutcome>) -> Self {
         let printed = printed.lines().map(|line| line.trim_end_matches('\r').to_owned()).collect();
         Self { heading, printed, outcome, ..Self::default() }
     }
@@ -444,7 +444,7 @@ impl Player {
 
         let heading = format!("{}{}\n", self.active.shell.prompt(), typed.shown);
         let (mut printed, outcome) = self.run(step.line, &typed, &answers)?;
-        self.ended = outcome == Outcome::Exit;
+        self.ended = outcome == LineOutcome::Exit;
         if let Some(passwords) = &mut self.mgmt_passwords {
             passwords.note_output(&printed);
         }
@@ -466,7 +466,7 @@ impl Player {
         line: usize,
         typed: &CommandInput,
         answers: &str,
-    ) -> Result<(String, Outcome), Diagnostic> {
+    ) -> Result<(String, LineOutcome), Diagnostic> {
         let lines = format!("{}\n{answers}", *typed.line);
         self.memory.feed(&lines, typed.passwords.clone());
         let prompt = self.active.shell.prompt();
@@ -487,7 +487,7 @@ impl Player {
             let reason = format!("the command prints more than {MAX_OUTPUT_LENGTH} bytes");
             return Err(Diagnostic::at(line, reason));
         }
-        let outcome = result.map_err(Diagnostic::system)?.unwrap_or(Outcome::Exit);
+        let outcome = result.map_err(Diagnostic::system)?.unwrap_or(LineOutcome::Exit);
         let echo = format!("{prompt}{}\n", *typed.line);
         let printed = printed.strip_prefix(&echo).map(str::to_owned).unwrap_or(printed);
         Ok((printed, outcome))

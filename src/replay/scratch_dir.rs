@@ -13,7 +13,7 @@ use crate::files::private_dir::{PrivateDir, temp_dir};
 use crate::hexadecimal;
 use crate::shell::input::words;
 use crate::shell::inspect::{self, Inspection};
-use crate::shell::tool::Outcome;
+use crate::shell::tool::LineOutcome;
 use crate::shell::warn;
 use kmu_cluster_setup::own;
 
@@ -109,7 +109,7 @@ impl ScratchDir {
         &self,
         inspect: &str,
         allow_programs: bool,
-    ) -> Result<(String, Outcome), InspectError> {
+    ) -> Result<(String, LineOutcome), InspectError> {
         let words = split(inspect);
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         match Inspection::after_prefix(&words) {
@@ -129,7 +129,7 @@ impl ScratchDir {
         }
     }
 
-    fn openssl(&self, words: &[&str]) -> Result<(String, Outcome), InspectError> {
+    fn openssl(&self, words: &[&str]) -> Result<(String, LineOutcome), InspectError> {
         let output = std::process::Command::new("openssl")
             .args(words)
             .current_dir(&self.directory)
@@ -172,8 +172,8 @@ pub fn split(text: &str) -> Vec<String> {
     }
 }
 
-fn outcome(has_succeeded: bool) -> Outcome {
-    if has_succeeded { Outcome::Nothing } else { Outcome::Failed }
+fn outcome(has_succeeded: bool) -> LineOutcome {
+    if has_succeeded { LineOutcome::Nothing } else { LineOutcome::Failed }
 }
 
 /// Whether a `# copy:` line may read the file at the canonical path `source`.

@@ -1,7 +1,7 @@
 //! Tracks the input line that the shell is running, so that error messages can report its line
 //! number, its command, and why it failed.
 
-use super::outcome::Outcome;
+use super::outcome::LineOutcome;
 
 #[derive(Default)]
 pub struct CurrentLine {
@@ -19,12 +19,12 @@ pub struct CurrentLine {
 
 impl CurrentLine {
     /// Whether `--strict` treats this input line as a failure, given its `outcome`.
-    pub fn has_failed(&self, outcome: Outcome) -> bool {
+    pub fn has_failed(&self, outcome: LineOutcome) -> bool {
         !outcome.is_success() || self.unmet.is_some()
     }
 
     /// Describes the failure as `command: error`, omitting whichever part is unknown.
-    pub fn failure(&self, outcome: Outcome) -> Option<String> {
+    pub fn failure(&self, outcome: LineOutcome) -> Option<String> {
         let Some(reason) = self.failure_reason(outcome) else { return self.command.clone() };
         match &self.command {
             Some(command) => Some(format!("{command}: {reason}")),
@@ -32,17 +32,17 @@ impl CurrentLine {
         }
     }
 
-    fn failure_reason(&self, outcome: Outcome) -> Option<String> {
+    fn failure_reason(&self, outcome: LineOutcome) -> Option<String> {
         if outcome.is_success() {
             return self.unmet.clone();
         }
-        if let Outcome::Ran(code) = outcome {
+        if let LineOutcome::Ran(code) = outcome {
             return Some(format!("0x{:02x} ({})", code.0, code.text()));
         }
         if let Some(error) = &self.error {
             return Some(error.clone());
         }
-        if outcome == Outcome::Refused {
+        if outcome == LineOutcome::Refused {
             let reason =
                 if self.command.is_some() { "invalid arguments" } else { "unknown command" };
             return Some(reason.to_owned());

@@ -4,7 +4,7 @@ use std::path::{self, Path, PathBuf};
 
 use super::input::secrets::Secrecy;
 use super::input::words::Word;
-use super::outcome::Outcome;
+use super::outcome::LineOutcome;
 use super::presentation::{Persona, Presentation};
 use kmu_cluster_setup::run::journal::{self, Argument, CallResult, Difference, Event};
 
@@ -75,22 +75,22 @@ pub fn begin(tool: &str, arguments: impl FnOnce() -> Option<Vec<Argument>>) {
 }
 
 /// Notes the result of a command. `is_unmet` is true if its key is on fewer HSMs than `-min_srv`.
-pub fn end(tool: &str, outcome: Outcome, is_unmet: bool) {
+pub fn end(tool: &str, outcome: LineOutcome, is_unmet: bool) {
     journal::end_call(tool, || match outcome {
-        Outcome::Ran(code) if !code.is_success() => CallResult::Code(code.0),
-        Outcome::Ran(_) if is_unmet => CallResult::TooFewHsms,
-        Outcome::Ran(_) => CallResult::Ok,
-        Outcome::Nothing => CallResult::Skipped,
-        Outcome::Refused => CallResult::Rejected,
-        Outcome::Failed => CallResult::Failed,
-        Outcome::Helped | Outcome::Exit => CallResult::Unlisted,
+        LineOutcome::Ran(code) if !code.is_success() => CallResult::Code(code.0),
+        LineOutcome::Ran(_) if is_unmet => CallResult::TooFewHsms,
+        LineOutcome::Ran(_) => CallResult::Ok,
+        LineOutcome::Nothing => CallResult::Skipped,
+        LineOutcome::Refused => CallResult::Rejected,
+        LineOutcome::Failed => CallResult::Failed,
+        LineOutcome::Helped | LineOutcome::Exit => CallResult::Unlisted,
     });
 }
 
 /// Notes a command that `tool` refused without running it.
 pub fn reject(tool: &str, arguments: Vec<Argument>) {
     begin(tool, || Some(arguments));
-    end(tool, Outcome::Refused, false);
+    end(tool, LineOutcome::Refused, false);
 }
 
 /// A file's name as a word of a command.

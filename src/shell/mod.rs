@@ -56,7 +56,7 @@ use presentation::{Input, Persona, Screen};
 use recorder::{Header, Recorder};
 use signals::interrupt::Interrupts;
 use terminal::Terminal;
-use tool::{Console, Notice, Outcome, Tool};
+use tool::{Console, LineOutcome, Notice, Tool};
 
 pub struct Shell {
     tool: Box<dyn Tool>,
@@ -226,7 +226,7 @@ impl Shell {
         if let Some(SilentCommand { line, output }) = self.silent_command.take() {
             self.console.record_command(&line, &*self.tool)?;
             self.console.record_output(&output);
-            self.console.record_end(Outcome::Ran(ReturnCode::SUCCESS))?;
+            self.console.record_end(LineOutcome::Ran(ReturnCode::SUCCESS))?;
             if let Some(recorder) = self.console.recorder() {
                 recorder.note_automatic_commands();
             }
@@ -263,7 +263,7 @@ impl Shell {
                 break;
             }
             self.warn_of_unmet(outcome);
-            if outcome == Outcome::Exit {
+            if outcome == LineOutcome::Exit {
                 break;
             }
         }
@@ -273,12 +273,12 @@ impl Shell {
     }
 
     /// Runs a line. Returns `None` at the end of the input. An empty line succeeds without output.
-    pub fn run_line(&mut self, line: Line) -> io::Result<Option<Outcome>> {
+    pub fn run_line(&mut self, line: Line) -> io::Result<Option<LineOutcome>> {
         let outcome = match line {
             Line::End => return Ok(None),
             Line::Interrupted => {
                 self.tool.cancel_command();
-                Outcome::Nothing
+                LineOutcome::Nothing
             }
             Line::Unreadable(reason) => {
                 let reason = reason.to_string();
@@ -290,19 +290,19 @@ impl Shell {
         Ok(Some(outcome))
     }
 
-    fn run_text(&mut self, line: &str) -> io::Result<Outcome> {
+    fn run_text(&mut self, line: &str) -> io::Result<LineOutcome> {
         if let Some(command) = KeysCommand::parse(line, &*self.tool, self.options.presentation) {
             command.run(&mut *self.tool);
-            return Ok(Outcome::Nothing);
+            return Ok(LineOutcome::Nothing);
         }
 
         self.console.record_command(line, &*self.tool)?;
         if self.is_comment(line) {
-            return Ok(Outcome::Nothing);
+            return Ok(LineOutcome::Nothing);
         }
 
         match input::words::split(line) {
-            Ok(words) if words.is_empty() => Ok(Outcome::Nothing),
+            Ok(words) if words.is_empty() => Ok(LineOutcome::Nothing),
             Ok(words) => {
                 // Only an opening quote can make a word differ from what was typed.
                 let has_quotes = line.split(' ').any(|word| word.starts_with(['"', '\'']));
@@ -313,14 +313,14 @@ impl Shell {
     }
 
     /// Reports a line that can't be read or split into words.
-    fn reject_line(&mut self, reason: &str) -> io::Result<Outcome> {
+    fn reject_line(&mut self, reason: &str) -> io::Result<LineOutcome> {
         journal::reject(self.tool.name(), vec![Argument::Secret]);
         self.console.note_error(reason);
         self.tool.refuse(reason, &mut self.console);
 
-        self.console.record_end(Outcome::Refused)?;
+        self.console.record_end(LineOutcome::Refused)?;
         self.console.take_write_error()?;
-        Ok(Outcome::Refused)
+        Ok(LineOutcome::Refused)
     }
 
     /// Whether `line` is a `#` comment to skip. Comments are a kmu extension that `--strict`
@@ -331,7 +331,7 @@ impl Shell {
 
     /// Runs a command that has been split into words, and notes it in the journal and the
     /// recording. `has_quotes` says whether a word was quoted, which the real tools don't support.
-    fn run_split(&mut self, words: &[Word], has_quotes: bool) -> io::Result<Outcome> {
+    fn run_split(&mut self, words: &[Word], has_quotes: bool) -> io::Result<LineOutcome> {
         if let Some(remark) = input::typography::remark(words, || self.tool.secrecy(words)) {
             self.console.warn(&remark);
         }
@@ -347,7 +347,7 @@ impl Shell {
         let outcome = self.tool.run(words, &mut self.console);
         journal::end(name, outcome, self.console.line.unmet.is_some());
 
-        if outcome == Outcome::Refused
+        if outcome == LineOutcome::Refused
             && let Some(hint) = inspect::program_hint(words)
         {
             self.console.warn(hint);
@@ -382,7 +382,7 @@ impl Shell {
         self.console.print_unrecorded(&self.tool.notice(notice, self.options.presentation.format));
     }
 
-    fn warn_of_stop(&self, outcome: Outcome) {
+    fn warn_of_stop(&self, outcome: LineOutcome) {
         let line = &self.console.line;
         let what = match line.number {
             Some(number) => format!("line {number}"),
@@ -400,7 +400,7 @@ impl Shell {
 
     /// Under `--strict`, warns if a command succeeded without meeting a requirement such as
     /// `-min_srv`. The warning explains why kmu will exit with status 1.
-    fn warn_of_unmet(&self, outcome: Outcome) {
+    fn warn_of_unmet(&self, outcome: LineOutcome) {
         let line = &self.console.line;
         let missed_requirement = outcome.is_success() && line.unmet.is_some();
         if self.options.strict

@@ -3,7 +3,7 @@
 use kmu_hsm::return_code::ReturnCode;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum LineOutcome {
     /// The command ran and returned this code.
     Ran(ReturnCode),
     /// Help was requested and shown.
@@ -19,7 +19,7 @@ pub enum Outcome {
     Exit,
 }
 
-impl Outcome {
+impl LineOutcome {
     /// Whether the input line ran successfully. `--strict` may still count a successful line as a
     /// failure, for example if `-min_srv` wasn't met.
     pub fn is_success(self) -> bool {

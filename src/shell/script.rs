@@ -8,7 +8,7 @@ use std::process::Command;
 
 use super::input::line::{self, Line};
 use super::input::words::{self, Word};
-use super::tool::{Console, Notice, Outcome};
+use super::tool::{Console, LineOutcome, Notice};
 use super::{Ended, Shell, StandardOutput, journal, pasted};
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::run::journal::{Argument, Difference};
@@ -45,7 +45,7 @@ impl Shell {
                 self.warn_of_stop(outcome);
                 break;
             }
-            if outcome == Outcome::Exit {
+            if outcome == LineOutcome::Exit {
                 break;
             }
         }
@@ -82,16 +82,16 @@ impl Shell {
     }
 
     /// Runs one script line, which may be a comment, a `shell` line or a tool command.
-    fn run_script_line(&mut self, text: Word) -> io::Result<Outcome> {
+    fn run_script_line(&mut self, text: Word) -> io::Result<LineOutcome> {
         let presentation = self.options.presentation;
         let text = pasted::without_prompt(text, &*self.tool, presentation);
         if text.is_empty() {
-            return Ok(Outcome::Nothing);
+            return Ok(LineOutcome::Nothing);
         }
         if text.starts_with('#') || self.is_comment(&text) {
             self.print_unrecorded_notice(Notice::ScriptComment(&text));
             self.console.take_write_error()?;
-            return Ok(Outcome::Nothing);
+            return Ok(LineOutcome::Nothing);
         }
         if let Some(program) = words::strip_shell_keyword(&text) {
             return self.run_program(program);
@@ -102,25 +102,25 @@ impl Shell {
             journal::forgive_convenience(self.tool.name(), presentation, Difference::ShellWord);
         }
         self.print_unrecorded_notice(Notice::ScriptLine(&text));
-        Ok(self.run_line(Line::Text(text))?.unwrap_or(Outcome::Nothing))
+        Ok(self.run_line(Line::Text(text))?.unwrap_or(LineOutcome::Nothing))
     }
 
     /// Runs the rest of a `shell` line with `sh -c` if `--allow-shell` was given.
-    fn run_program(&mut self, program: &str) -> io::Result<Outcome> {
+    fn run_program(&mut self, program: &str) -> io::Result<LineOutcome> {
         self.console.record_omission("a shell line")?;
         self.console.line.command = Some(String::from("shell"));
         if !self.options.allow_shell {
             self.console.note_error("needs --allow-shell");
             self.print_notice(Notice::ShellRefused);
             self.console.take_write_error()?;
-            return Ok(Outcome::Refused);
+            return Ok(LineOutcome::Refused);
         }
 
         self.console.print_unrecorded(&format!("\n{program}\n"));
         self.console.take_write_error()?;
 
         match Command::new("sh").arg("-c").arg(program).status() {
-            Ok(status) if status.success() => return Ok(Outcome::Nothing),
+            Ok(status) if status.success() => return Ok(LineOutcome::Nothing),
             Ok(status) => self.console.note_error(&status.to_string()),
             Err(error) => {
                 let message = format!("can't start sh: {error}");
@@ -128,6 +128,6 @@ impl Shell {
                 self.console.note_error(&message);
             }
         }
-        Ok(Outcome::Failed)
+        Ok(LineOutcome::Failed)
     }
 }

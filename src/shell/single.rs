@@ -6,7 +6,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
 use super::input::words::{self, Word};
 use super::presentation::Stream;
-use super::tool::{Console, Notice, Outcome};
+use super::tool::{Console, LineOutcome, Notice};
 use super::{Ended, Hint, Shell, journal};
 use kmu_cluster_setup::run::journal::Argument;
 
@@ -23,9 +23,9 @@ impl Shell {
         let mut is_login_refused = false;
         if !login.is_empty() {
             match self.run_words(login)? {
-                Outcome::Ran(code) if !code.is_success() => return Ok(Ended::LoginFailed),
-                Outcome::Refused if self.options.strict => return Ok(Ended::CommandFailed),
-                Outcome::Refused => {
+                LineOutcome::Ran(code) if !code.is_success() => return Ok(Ended::LoginFailed),
+                LineOutcome::Refused if self.options.strict => return Ok(Ended::CommandFailed),
+                LineOutcome::Refused => {
                     // As in the real client, the command after an invalid login still runs.
                     self.console.warn(&format!(
                         "the {} arguments are invalid, so the command runs without a login",
@@ -42,7 +42,7 @@ impl Shell {
 
         self.print_unrecorded_notice(Notice::SingleCommand(command));
         let outcome = self.run_words(command)?;
-        if is_login_refused || outcome == Outcome::Refused {
+        if is_login_refused || outcome == LineOutcome::Refused {
             self.tool.sync()?;
             return Ok(self.options.refused());
         }
@@ -67,7 +67,7 @@ impl Shell {
     }
 
     /// Records and runs a command that is already split into arguments.
-    fn run_words(&mut self, words: &[Word]) -> io::Result<Outcome> {
+    fn run_words(&mut self, words: &[Word]) -> io::Result<LineOutcome> {
         self.console.record_command(&words::join(words), &*self.tool)?;
         let has_quotes = false;
         self.run_split(words, has_quotes)

@@ -7,7 +7,7 @@ use super::completion::Completer;
 use super::input::secrets::Secrecy;
 use super::input::words::Word;
 use super::journal::{self, Replaced, ValueKind};
-pub use super::outcome::Outcome;
+pub use super::outcome::LineOutcome;
 use super::output::hint::Hint;
 use super::output::progress::ProgressHook;
 use super::output::wrap::Window;
@@ -63,7 +63,7 @@ pub trait Tool {
     }
 
     /// Runs a line that has been split into words.
-    fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome;
+    fn run(&mut self, words: &[Word], console: &mut dyn Console) -> LineOutcome;
 
     /// Joins this line with any preceding continuation lines to form the full command. Returns
     /// `None` if the command is still incomplete.

@@ -12,7 +12,7 @@ use zeroize::Zeroizing;
 use super::greeting::DocumentedPasswords;
 use super::{error_hints, key_mgmt_util};
 use crate::shell::input::words::Word;
-use crate::shell::tool::Outcome;
+use crate::shell::tool::LineOutcome;
 use crate::shell::{Presentation, ask_hidden, check_password, journal};
 use kmu_cluster_setup::{environment, own, read_whole};
 use kmu_hsm::fault::{Operation, RequestInfo};
@@ -108,7 +108,7 @@ pub fn login_request(name: &str) -> RequestInfo<'_> {
 /// Logs a crypto user in to a session of `tool`.
 pub fn send_login(session: &mut Session, tool: &str, name: &str, password: &str) -> Status {
     let answer = session.begin(login_request(name)).log_in(LoginType::CryptoUser, name, password);
-    journal::end(tool, Outcome::Ran(answer.status.code), false);
+    journal::end(tool, LineOutcome::Ran(answer.status.code), false);
     session.wipe_traces();
     answer.status
 }

@@ -10,7 +10,7 @@ use crate::replay::run::{HandleArgument, Playback, StepResult};
 use crate::replay::step::{ReplayStep, StepAction};
 use crate::replay::tokenize::created_handles;
 use crate::session_options::SessionOptions;
-use crate::shell::tool::Outcome;
+use crate::shell::tool::LineOutcome;
 use crate::tools::key_mgmt_util::output::varying::reports;
 
 /// Identifies a key across runs.
@@ -62,11 +62,11 @@ pub fn collect(
 fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) -> bool {
     let mut printed = result.printed.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
     match result.outcome {
-        Some(Outcome::Ran(code)) if !code.is_success() => {
+        Some(LineOutcome::Ran(code)) if !code.is_success() => {
             !step.expected.iter().any(|(_, line)| reports(line, code))
         }
         // `key_mgmt_util` prints the error on the first line, followed by the command's help.
-        Some(Outcome::Refused) if !is_mgmt_util => {
+        Some(LineOutcome::Refused) if !is_mgmt_util => {
             printed.next().is_none_or(|error| !step.expects(error))
         }
         Some(outcome) if !outcome.is_success() => printed.any(|line| !step.expects(line)),

@@ -6,7 +6,7 @@ use clap::ValueEnum;
 use super::comparison::Comparison;
 use super::observation::Observation;
 use super::options::{SweepOptions, Varying};
-use super::outcome::Outcome;
+use super::outcome::RunOutcome;
 use crate::run::Error;
 use crate::run::testbed::Testbed;
 use crate::shell::presentation::Format;
@@ -52,8 +52,8 @@ pub fn check(
 /// The shortest extension of `--varying` with which two outcomes agree, if there is one.
 fn sufficient_varying(
     comparison: Comparison<'_>,
-    actual: &Outcome,
-    expected: &Outcome,
+    actual: &RunOutcome,
+    expected: &RunOutcome,
 ) -> Option<Vec<Varying>> {
     let agree_with = |varying: &[Varying]| {
         Comparison { varying, ..comparison }.differences(actual, expected).is_empty()

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::options::Varying;
-use super::outcome::{Damage, Outcome};
+use super::outcome::{Damage, RunOutcome};
 use crate::run::item::Item;
 use crate::run::key_state::{Attributes, ID, KeyState, LABEL};
 use crate::run::snapshot::Snapshot;
@@ -26,7 +26,7 @@ struct Entry {
 
 impl Comparison<'_> {
     /// How an outcome falls short of the `expected` one.
-    pub fn differences(&self, actual: &Outcome, expected: &Outcome) -> Vec<Damage> {
+    pub fn differences(&self, actual: &RunOutcome, expected: &RunOutcome) -> Vec<Damage> {
         let mut damage = self.cluster_differences(&actual.snapshot, &expected.snapshot);
         damage.extend(self.missing_files(actual, expected));
         damage
@@ -53,7 +53,7 @@ impl Comparison<'_> {
 
     /// The `expected` files that are missing. Extra ones, such as an error log, are harmless. A
     /// file may have other numbers in its name, such as a time, a process ID or a count of attempts.
-    pub fn missing_files(&self, actual: &Outcome, expected: &Outcome) -> Vec<Damage> {
+    pub fn missing_files(&self, actual: &RunOutcome, expected: &RunOutcome) -> Vec<Damage> {
         if self.varying.contains(&Varying::Files) {
             let missing = expected.files.len().saturating_sub(actual.files.len());
             return if missing == 0 { Vec::new() } else { vec![Damage::FewerFiles(missing)] };

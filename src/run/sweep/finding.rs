@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::judge::{Judgment, Verdict};
+use super::judge::{Judgment, TrialVerdict};
 use super::observation::Observation;
 use super::outcome::Damage;
 use super::trial::{Failure, Trial};
@@ -33,7 +33,7 @@ pub struct FailedRequest {
 /// A trial that ended with a verdict.
 pub struct Finding<'a> {
     pub result: &'a TrialResult,
-    pub verdict: Verdict,
+    pub verdict: TrialVerdict,
     damage: &'a [Damage],
 }
 
@@ -123,30 +123,34 @@ impl Finding<'_> {
     /// The end of the headline.
     fn effect(&self) -> &'static str {
         match self.verdict {
-            Verdict::FalseSuccess => "but the program exits with 0",
-            Verdict::LostKey => "and a key is lost",
-            Verdict::Hang => "and the program doesn't exit within --timeout",
-            Verdict::UnsafeDeletion => "but the program goes on to delete a key",
-            Verdict::FixedHandles | Verdict::UnhandledPadding => "and the program stops working",
-            Verdict::UnsafeRerun => "and a rerun exits with 0 but goes wrong",
-            Verdict::BlockedRerun => "and a rerun fails although the cluster is unchanged",
-            Verdict::EarlyDeletion => "and a key is gone although a rerun can't finish the job",
-            Verdict::Duplicate => "and a duplicate key remains after a failed rerun",
+            TrialVerdict::FalseSuccess => "but the program exits with 0",
+            TrialVerdict::LostKey => "and a key is lost",
+            TrialVerdict::Hang => "and the program doesn't exit within --timeout",
+            TrialVerdict::UnsafeDeletion => "but the program goes on to delete a key",
+            TrialVerdict::FixedHandles | TrialVerdict::UnhandledPadding => {
+                "and the program stops working"
+            }
+            TrialVerdict::UnsafeRerun => "and a rerun exits with 0 but goes wrong",
+            TrialVerdict::BlockedRerun => "and a rerun fails although the cluster is unchanged",
+            TrialVerdict::EarlyDeletion => {
+                "and a key is gone although a rerun can't finish the job"
+            }
+            TrialVerdict::Duplicate => "and a duplicate key remains after a failed rerun",
         }
     }
 
     /// The verdict's name in JSON and in the manual.
     fn verdict_name(&self) -> &'static str {
         match self.verdict {
-            Verdict::FalseSuccess => "false success",
-            Verdict::LostKey => "lost key",
-            Verdict::Hang => "hang",
-            Verdict::UnsafeDeletion => "unsafe deletion",
-            Verdict::FixedHandles => "fixed handles",
-            Verdict::UnhandledPadding => "unhandled padding",
-            Verdict::UnsafeRerun | Verdict::BlockedRerun => "unsafe rerun",
-            Verdict::EarlyDeletion => "early deletion",
-            Verdict::Duplicate => "duplicate",
+            TrialVerdict::FalseSuccess => "false success",
+            TrialVerdict::LostKey => "lost key",
+            TrialVerdict::Hang => "hang",
+            TrialVerdict::UnsafeDeletion => "unsafe deletion",
+            TrialVerdict::FixedHandles => "fixed handles",
+            TrialVerdict::UnhandledPadding => "unhandled padding",
+            TrialVerdict::UnsafeRerun | TrialVerdict::BlockedRerun => "unsafe rerun",
+            TrialVerdict::EarlyDeletion => "early deletion",
+            TrialVerdict::Duplicate => "duplicate",
         }
     }
 
@@ -158,11 +162,11 @@ impl Finding<'_> {
                 "read each handle from the output, or find the key by class and label"
             }
             (Trial::Padding, _) => "strip the padding; kmu run shows how",
-            (Trial::NodeDown(_), _) if self.verdict == Verdict::FalseSuccess => &format!(
+            (Trial::NodeDown(_), _) if self.verdict == TrialVerdict::FalseSuccess => &format!(
                 "stop unless all HSMs respond: \
                  [ \"$(cloudhsm-cli cluster hsm-info | grep -c serial-number)\" -eq {hsm_count} ]"
             ),
-            _ if self.verdict == Verdict::BlockedRerun => {
+            _ if self.verdict == TrialVerdict::BlockedRerun => {
                 "look for a stale lock or a deleted input; if the refusal is deliberate, --check \
                  accepts it"
             }
@@ -181,7 +185,7 @@ impl Finding<'_> {
     pub fn details(&self) -> Vec<String> {
         let mut details: Vec<_> = self.damage.iter().map(ToString::to_string).collect();
         let has_stopped =
-            self.verdict == Verdict::Hang || matches!(self.damage, [Damage::Status(_)]);
+            self.verdict == TrialVerdict::Hang || matches!(self.damage, [Damage::Status(_)]);
         if has_stopped {
             if let Some(call) = &self.result.unfinished {
                 details.push(format!("unfinished: {call}"));

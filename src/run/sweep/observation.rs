@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::outcome::Outcome;
+use super::outcome::RunOutcome;
 use crate::run::calls::Calls;
 use crate::run::process::Status;
 use kmu_cluster_setup::run::Progress;
@@ -12,7 +12,7 @@ pub struct Observation {
     pub status: Option<Status>,
     pub calls: Calls,
     pub progress: Progress,
-    pub outcome: Outcome,
+    pub outcome: RunOutcome,
     /// The last lines of the program's output. They are only shown, and never judged.
     pub output: Vec<String>,
     /// Set if the `--check` command ran after the program, and failed.

@@ -8,7 +8,7 @@ use crate::run::key_state::KeyState;
 use crate::run::process::Status;
 use crate::run::snapshot::Snapshot;
 
-pub struct Outcome {
+pub struct RunOutcome {
     pub snapshot: Snapshot,
     pub files: BTreeSet<PathBuf>,
 }
@@ -36,7 +36,7 @@ pub enum Damage {
     FailedCheck(String),
 }
 
-impl Outcome {
+impl RunOutcome {
     /// The keys that existed `before` and are gone, by handle.
     pub fn deleted_keys<'a>(&self, before: &'a Snapshot) -> BTreeMap<u64, &'a KeyState> {
         let deleted = before.keys.iter().filter(|(handle, _)| !self.snapshot.has_key(**handle));

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::observation::{FailedCheck, Observation};
 use super::options::SweepOptions;
-use super::outcome::Outcome;
+use super::outcome::RunOutcome;
 use super::output::Output;
 use super::working_directory::{self, Template, nonempty_files};
 use crate::run::journal_reader::read_calls;
@@ -73,7 +73,7 @@ impl<'a> Workspace<'a> {
         let calls =
             read_calls(copy.run.events().map_err(Error::in_file(copy.directory()))?, directory);
         let snapshot = testbed.inspector.snapshot(&copy.run.cluster(), Some(&testbed.before))?;
-        let outcome = Outcome { snapshot, files: nonempty_files(directory)? };
+        let outcome = RunOutcome { snapshot, files: nonempty_files(directory)? };
         Ok(Observation { status, calls, progress, outcome, output, failed_check: None })
     }
 

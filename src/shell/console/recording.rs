@@ -10,7 +10,7 @@ use crate::shell::output::messages::{warn, warn_of_replay};
 use crate::shell::presentation::Input;
 use crate::shell::recorder::Recorder;
 use crate::shell::recorder::recorded_files::NamedFile;
-use crate::shell::tool::{FileArgument, Outcome, Tool};
+use crate::shell::tool::{FileArgument, LineOutcome, Tool};
 
 impl ShellConsole {
     pub fn record(&mut self, recorder: Recorder) {
@@ -39,7 +39,7 @@ impl ShellConsole {
     }
 
     /// Records the output of the command that just finished.
-    pub fn record_end(&mut self, outcome: Outcome) -> io::Result<()> {
+    pub fn record_end(&mut self, outcome: LineOutcome) -> io::Result<()> {
         let Some(recorder) = &mut self.recorder else { return Ok(()) };
         if self.interrupts.pressed() {
             warn_of_replay(&INTERRUPTED);

@@ -12,7 +12,7 @@ use zeroize::Zeroizing;
 use super::input::secrets::{self, MASK, Secrecy};
 use super::input::words::{self, Word};
 use super::inspect::{FileInspection, Inspection};
-use super::outcome::Outcome;
+use super::outcome::LineOutcome;
 use super::output::messages::{warn, warn_of_replay};
 use crate::files::write_file::is_stream;
 use crate::recording::{LineKind, MAX_LENGTH, MAX_LINES, has_suffix, line};
@@ -225,10 +225,10 @@ impl Recorder {
     }
 
     /// Records the `# copy:` lines and output for the command that just finished.
-    pub fn end_command(&mut self, outcome: Outcome) -> io::Result<()> {
+    pub fn end_command(&mut self, outcome: LineOutcome) -> io::Result<()> {
         self.resolve_line_state(outcome)?;
         let text_file = self.text_file.take();
-        let has_run = matches!(outcome, Outcome::Ran(_));
+        let has_run = matches!(outcome, LineOutcome::Ran(_));
 
         if matches!(self.line_state, Some(LineState::LeftOut)) {
             if has_run {
@@ -291,7 +291,7 @@ impl Recorder {
     }
 
     /// Does the part of recording a line that had to wait until its command had finished.
-    fn resolve_line_state(&mut self, outcome: Outcome) -> io::Result<()> {
+    fn resolve_line_state(&mut self, outcome: LineOutcome) -> io::Result<()> {
         let Some(state) = self.line_state.take() else { return Ok(()) };
         match state {
             LineState::Suspect { prompt, line, has_prompted } => {

@@ -17,7 +17,7 @@ use super::{NAME, configuration, invalid_values, usage_errors};
 use crate::shell::input::typography;
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::{exit_with, report_error};
-use crate::shell::tool::Outcome;
+use crate::shell::tool::LineOutcome;
 use crate::shell::{Ended, Hint, Presentation, Shell, journal, print, run_standalone};
 use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::environment_login::{log_in_with, send_login};
@@ -83,8 +83,11 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
         run_command(clusters, invocation, presentation)?
     };
 
-    let outcome =
-        if ended == Ended::Normally { Outcome::Ran(ReturnCode::SUCCESS) } else { Outcome::Refused };
+    let outcome = if ended == Ended::Normally {
+        LineOutcome::Ran(ReturnCode::SUCCESS)
+    } else {
+        LineOutcome::Refused
+    };
     journal::end(NAME, outcome, false);
     Ok(start.end(ended, &opened.cluster))
 }

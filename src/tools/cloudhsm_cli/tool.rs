@@ -15,7 +15,7 @@ use crate::shell::output::progress::ProgressHook;
 use crate::shell::output::workflow_commands::escape_commands;
 use crate::shell::output::wrap::Window;
 use crate::shell::presentation::Persona;
-use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
+use crate::shell::tool::{AfterPrompt, Console, LineOutcome, Tool};
 use crate::tools::command_finder::CommandFinder;
 use crate::tools::completion_source::CompletionSource;
 use crate::tools::key_view::{self, Numbering};
@@ -48,7 +48,12 @@ impl CloudhsmCli {
 
     /// Answers a line that isn't a command to run: with the commands that may be meant, or else
     /// with clap's help or usage error.
-    fn explain(&self, words: &[Word], error: &clap::Error, console: &mut dyn Console) -> Outcome {
+    fn explain(
+        &self,
+        words: &[Word],
+        error: &clap::Error,
+        console: &mut dyn Console,
+    ) -> LineOutcome {
         // The finder knows how to open only the cluster that the tool started on.
         let is_first_cluster = self.clusters.current == 0;
         if is_first_cluster
@@ -56,7 +61,7 @@ impl CloudhsmCli {
             && let Some(hint) = finder.hint(words, &self.clusters.current().client.login())
         {
             console.advise(&hint);
-            return Outcome::Refused;
+            return LineOutcome::Refused;
         }
         print_help_or_error(error, console)
     }
@@ -123,17 +128,17 @@ fn parse(words: &[Word], client: &Client, persona: Persona) -> Result<ParsedLine
 }
 
 /// Prints clap's help on the console, or its usage error on standard error.
-fn print_help_or_error(error: &clap::Error, console: &mut dyn Console) -> Outcome {
+fn print_help_or_error(error: &clap::Error, console: &mut dyn Console) -> LineOutcome {
     let text = error.to_string();
     if !error.use_stderr() {
         console.print(&text);
-        return Outcome::Helped;
+        return LineOutcome::Helped;
     }
 
     note_message(&text);
     // There is nowhere left to report a failed write to standard error.
     let _ = io::stderr().write_all(escape_commands(&without_passwords(&text)).as_bytes());
-    Outcome::Refused
+    LineOutcome::Refused
 }
 
 /// Whether a word at the end of a line continues the command on the next line.
@@ -203,15 +208,15 @@ impl Tool for CloudhsmCli {
         String::new()
     }
 
-    fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
+    fn run(&mut self, words: &[Word], console: &mut dyn Console) -> LineOutcome {
         if self.pending.is_empty() && words[0].starts_with('#') {
             // Ignore comments, which are often pasted along with commands.
-            return Outcome::Nothing;
+            return LineOutcome::Nothing;
         }
 
         self.pending.extend_from_slice(words);
         if self.pending.pop_if(|word| is_continuation(word)).is_some() {
-            return Outcome::Nothing;
+            return LineOutcome::Nothing;
         }
 
         let words = std::mem::take(&mut self.pending);
@@ -221,17 +226,17 @@ impl Tool for CloudhsmCli {
             Err(error) => return self.explain(&words, &error, console),
         };
         if matches!(line.command, Command::Quit) {
-            return Outcome::Exit;
+            return LineOutcome::Exit;
         }
         if let Some(failure) = line.invalid_values {
             failure.print(console);
-            return Outcome::Refused;
+            return LineOutcome::Refused;
         }
 
         journal::note_parsed(&words);
         let succeeded =
             self.execute(line.command, line.fault_name, line.cluster_id.as_deref(), console);
-        if succeeded { Outcome::Ran(ReturnCode::SUCCESS) } else { Outcome::Refused }
+        if succeeded { LineOutcome::Ran(ReturnCode::SUCCESS) } else { LineOutcome::Refused }
     }
 
     fn whole_command(&self, line: &str) -> Option<Word> {

@@ -2,7 +2,7 @@
 
 use super::servers::Servers;
 use crate::shell::input::words::quoted;
-use crate::shell::tool::Outcome;
+use crate::shell::tool::LineOutcome;
 use crate::shell::{Presentation, SilentCommand, journal};
 use crate::tools::environment_login::{CompletedLogin, log_in_with, login_request};
 use crate::tools::greeting::DocumentedPasswords;
@@ -25,7 +25,7 @@ pub fn log_in(
 
     log_in_with(documented, presentation, |name, password| {
         let status = send_to_each(servers, name, password);
-        journal::end(super::NAME, Outcome::Ran(status.code), false);
+        journal::end(super::NAME, LineOutcome::Ran(status.code), false);
         status
     })
 }

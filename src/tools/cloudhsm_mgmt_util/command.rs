@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use super::context::Context;
 use super::parameter::{Form, HIDDEN, Parameter, ValueKind};
 use crate::shell::input::words::Word;
-use crate::shell::tool::Outcome;
+use crate::shell::tool::LineOutcome;
 use crate::tools::question::Question;
 use kmu_hsm::fault::Operation;
 
@@ -22,7 +22,7 @@ pub enum CommandMode {
 
 /// Runs a command, given one value for each of its parameters, without their flags. Only optional
 /// values at the end can be missing.
-pub type Handler = fn(&mut Context<'_>, &[Word]) -> Outcome;
+pub type Handler = fn(&mut Context<'_>, &[Word]) -> LineOutcome;
 
 pub struct Command {
     pub name: &'static str,

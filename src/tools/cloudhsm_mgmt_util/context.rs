@@ -9,7 +9,7 @@ use super::wording::{FAREWELL, INVALID_CHOICE, NO_PASSWORD, PASSWORDS_DIFFER};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::input::words::Word;
 use crate::shell::journal::forgive;
-use crate::shell::tool::{Console, Outcome};
+use crate::shell::tool::{Console, LineOutcome};
 use crate::tools::error_hints;
 use crate::tools::question::Question;
 use kmu_cluster_setup::run::journal::Difference;
@@ -58,13 +58,13 @@ impl Context<'_> {
     }
 
     /// Rejects the command, printing `reason` as its error.
-    pub fn reject(&mut self, reason: &str) -> Outcome {
+    pub fn reject(&mut self, reason: &str) -> LineOutcome {
         self.console.note_error(reason);
         self.console.print_failure(&format!("{reason}\n"));
-        Outcome::Refused
+        LineOutcome::Refused
     }
 
-    pub fn show_usage(&mut self) -> Outcome {
+    pub fn show_usage(&mut self) -> LineOutcome {
         self.reject(&format!("Syntax: {}", self.usage))
     }
 
@@ -127,7 +127,10 @@ impl Context<'_> {
 
     /// Sends a request to each server in turn, and prints the standard message for each success.
     /// Use `send_to_each_with` to print something else.
-    pub fn send_to_each<T>(&mut self, send: impl FnMut(&mut Admitted<'_>) -> Answer<T>) -> Outcome {
+    pub fn send_to_each<T>(
+        &mut self,
+        send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
+    ) -> LineOutcome {
         self.send_to_each_with(send, |context, number, _| {
             let line = context.success(number);
             context.print(&line);
@@ -142,7 +145,7 @@ impl Context<'_> {
         &mut self,
         mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
         mut show: impl FnMut(&mut Self, usize, T),
-    ) -> Outcome {
+    ) -> LineOutcome {
         let (listed, mut unlisted): (Vec<_>, Vec<_>) = self
             .servers
             .numbers()
@@ -175,14 +178,14 @@ impl Context<'_> {
                         code = status.code;
                         break;
                     }
-                    Recovery::Abort => return Outcome::Ran(status.code),
+                    Recovery::Abort => return LineOutcome::Ran(status.code),
                 }
             }
         }
 
         // These are still left if the last listed server failed, and the user ignored that.
         self.send_to_unlisted(unlisted, &mut send);
-        Outcome::Ran(code)
+        LineOutcome::Ran(code)
     }
 
     fn send_to<T>(
@@ -245,7 +248,12 @@ impl Context<'_> {
 
     /// Writes `text` to `file`, or prints it if there is no file. Empty text leaves the file
     /// untouched. Returns `outcome` unless the write fails.
-    pub fn write_or_print(&mut self, outcome: Outcome, text: &str, file: Option<&Word>) -> Outcome {
+    pub fn write_or_print(
+        &mut self,
+        outcome: LineOutcome,
+        text: &str,
+        file: Option<&Word>,
+    ) -> LineOutcome {
         let file = match file {
             Some(file) if !text.is_empty() => file,
             _ => {
@@ -258,7 +266,7 @@ impl Context<'_> {
             Ok(()) => outcome,
             Err(error) => {
                 self.reject(&format!("{} can't be written: {error}", file.as_str()));
-                Outcome::Ran(ReturnCode::WRITE_OUTPUT_FILE)
+                LineOutcome::Ran(ReturnCode::WRITE_OUTPUT_FILE)
             }
         }
     }

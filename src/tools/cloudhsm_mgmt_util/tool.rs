@@ -22,7 +22,7 @@ use crate::shell::output::messages::warn_of_replay;
 use crate::shell::output::progress::ProgressHook;
 use crate::shell::output::wrap::Window;
 use crate::shell::tool::{
-    AfterPrompt, COMMENT_HINT, Console, FileArgument, Outcome, Tool, asks_for_help,
+    AfterPrompt, COMMENT_HINT, Console, FileArgument, LineOutcome, Tool, asks_for_help,
 };
 use crate::tools::command_finder::CommandFinder;
 use crate::tools::completion_source::CompletionSource;
@@ -131,14 +131,14 @@ impl CloudhsmMgmtUtil {
         command: &'static Command,
         words: &[Word],
         console: &mut dyn Console,
-    ) -> Outcome {
+    ) -> LineOutcome {
         let mut warnings = arguments::invalid_values(command, words, self.servers.count());
         let outcome = match self.check(command, words) {
             Ok(()) => self.call_handler(command, words, console),
             Err(reason) => {
                 console.note_error(&reason);
                 console.print_failure(&(reason + "\n"));
-                Outcome::Refused
+                LineOutcome::Refused
             }
         };
         if outcome.is_success() {
@@ -159,7 +159,7 @@ impl CloudhsmMgmtUtil {
         command: &'static Command,
         words: &[Word],
         console: &mut dyn Console,
-    ) -> Outcome {
+    ) -> LineOutcome {
         let values: Vec<_> = command.values(words).map(|(at, _)| words[at].clone()).collect();
         let mut context = Context {
             servers: &mut self.servers,
@@ -231,8 +231,8 @@ impl Tool for CloudhsmMgmtUtil {
         lines
     }
 
-    fn run(&mut self, line: &[Word], console: &mut dyn Console) -> Outcome {
-        let Some((name, words)) = line.split_first() else { return Outcome::Nothing };
+    fn run(&mut self, line: &[Word], console: &mut dyn Console) -> LineOutcome {
+        let Some((name, words)) = line.split_first() else { return LineOutcome::Nothing };
         let command = match commands::find(name) {
             // `exit` normally leaves server mode. In global mode there is nothing to leave but the
             // program, so treat it as `quit`.
@@ -244,13 +244,13 @@ impl Tool for CloudhsmMgmtUtil {
             }
             Lookup::Command(_) if words.first().is_some_and(|word| asks_for_help(word)) => {
                 console.print(&self.help(Some(name)));
-                return Outcome::Helped;
+                return LineOutcome::Helped;
             }
             Lookup::Command(command) => command,
             Lookup::Help => {
                 console.print(&self.help(words.first()));
                 self.suggest_command(words, console);
-                return Outcome::Helped;
+                return LineOutcome::Helped;
             }
             lookup => {
                 let error = explain(name, &lookup);
@@ -260,7 +260,7 @@ impl Tool for CloudhsmMgmtUtil {
                     console.warn(COMMENT_HINT);
                 }
                 self.suggest_command(line, console);
-                return Outcome::Refused;
+                return LineOutcome::Refused;
             }
         };
 

@@ -7,7 +7,7 @@ use super::hints::Hints;
 use super::output::json;
 use crate::hexadecimal;
 use crate::shell::inspect::{self, FileInspection, Found, Inspection};
-use crate::shell::tool::{Console, Outcome};
+use crate::shell::tool::{Console, LineOutcome};
 use crate::tools::error_hints;
 use crate::tools::key_table::{KeyTable, Layout};
 use kmu_hsm::Session;
@@ -21,7 +21,7 @@ pub struct Inspector<'a> {
 
 impl Inspector<'_> {
     /// Runs an inspection command. `name` is the word after the `$`, such as `keys`.
-    pub fn run(self, name: &str, inspection: Inspection<'_>) -> Outcome {
+    pub fn run(self, name: &str, inspection: Inspection<'_>) -> LineOutcome {
         let command = format!("{} {name}", inspect::PREFIX);
         self.console.end_prompt_line();
         match inspection {
@@ -30,7 +30,7 @@ impl Inspector<'_> {
         }
     }
 
-    fn show_files(mut self, command: &str, files: FileInspection<'_>) -> Outcome {
+    fn show_files(mut self, command: &str, files: FileInspection<'_>) -> LineOutcome {
         let contents = match files.run() {
             Ok(contents) => contents,
             Err(failure) => return self.fail(command, &failure.to_string()),
@@ -47,10 +47,10 @@ impl Inspector<'_> {
         } else {
             self.console.print(&inspect::output(&Ok(contents)));
         }
-        Outcome::Nothing
+        LineOutcome::Nothing
     }
 
-    fn show_keys(mut self, command: &str, label: Option<&str>) -> Outcome {
+    fn show_keys(mut self, command: &str, label: Option<&str>) -> LineOutcome {
         let keys = match self.session.own_keys(label).into_result() {
             Ok(keys) => keys,
             Err(status) => {
@@ -83,16 +83,16 @@ impl Inspector<'_> {
         if keys.is_empty() && label.is_some_and(|label| label.starts_with('@')) {
             self.console.warn("$ keys takes a label without the @");
         }
-        Outcome::Nothing
+        LineOutcome::Nothing
     }
 
-    fn fail(&mut self, command: &str, message: &str) -> Outcome {
+    fn fail(&mut self, command: &str, message: &str) -> LineOutcome {
         self.console.note_error(message);
         if self.console.presentation().is_json() {
             self.console.print(&json::inspection_line(command, Err(message)));
         } else {
             self.console.print_failure(&format!("{message}\n"));
         }
-        Outcome::Failed
+        LineOutcome::Failed
     }
 }

@@ -6,7 +6,7 @@ use super::output::{OutputFormat, extended_help, json};
 use super::reply::Reply;
 use crate::shell::Hint;
 use crate::shell::input::words::Word;
-use crate::shell::tool::{Console, Outcome};
+use crate::shell::tool::{Console, LineOutcome};
 use kmu_cluster_setup::run::journal;
 use kmu_hsm::AttributeDump;
 
@@ -29,7 +29,7 @@ impl Printer {
 
     /// In JSON mode, prints the collected replies as one object, and then their hints on standard
     /// error. `name` is the first word of the command line.
-    pub fn finish(self, name: Option<&Word>, outcome: Outcome, console: &mut dyn Console) {
+    pub fn finish(self, name: Option<&Word>, outcome: LineOutcome, console: &mut dyn Console) {
         if console.presentation().is_json() {
             console.print(&self.record.finish(name, outcome));
         }

@@ -23,7 +23,7 @@ use crate::shell::journal::{self, Replaced, ValueKind};
 use crate::shell::output::progress::ProgressHook;
 use crate::shell::output::wrap::Window;
 use crate::shell::presentation::Format;
-use crate::shell::tool::{AfterPrompt, Console, FileArgument, Notice, Outcome, Tool};
+use crate::shell::tool::{AfterPrompt, Console, FileArgument, LineOutcome, Notice, Tool};
 use crate::tools::command_finder::CommandFinder;
 use crate::tools::completion_source::CompletionSource;
 use crate::tools::key_view::{self, Numbering};
@@ -59,10 +59,14 @@ impl KeyMgmtUtil {
         words: &[Word],
         printer: &mut Printer,
         console: &mut dyn Console,
-    ) -> Outcome {
+    ) -> LineOutcome {
         if let Some(hint) = self.finder_hint(words) {
             printer.show(&Reply::UnknownCommand(hint), console);
-            return if words[0].as_str() == "help" { Outcome::Helped } else { Outcome::Refused };
+            return if words[0].as_str() == "help" {
+                LineOutcome::Helped
+            } else {
+                LineOutcome::Refused
+            };
         }
         commands::run(&mut self.session, console, printer, words, self.output.is_extended())
     }
@@ -109,7 +113,7 @@ impl Tool for KeyMgmtUtil {
         self.output.notice(notice, format)
     }
 
-    fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
+    fn run(&mut self, words: &[Word], console: &mut dyn Console) -> LineOutcome {
         if let Some(inspection) = self.inspection(words) {
             let inspector = Inspector { session: &mut self.session, hints: &self.hints, console };
             let outcome = inspector.run(&words[1], inspection);
@@ -131,7 +135,7 @@ impl Tool for KeyMgmtUtil {
         }
         self.session.wipe_traces();
 
-        if outcome == Outcome::Exit && words[0].as_str() == "quit" {
+        if outcome == LineOutcome::Exit && words[0].as_str() == "quit" {
             journal::forgive(super::NAME, Difference::Quit);
         }
         printer.finish(words.first(), outcome, console);
@@ -141,7 +145,7 @@ impl Tool for KeyMgmtUtil {
     fn refuse(&mut self, reason: &str, console: &mut dyn Console) {
         let mut printer = Printer::new(self.output);
         printer.show(&Reply::Rejected(reason.to_owned()), console);
-        printer.finish(None, Outcome::Refused, console);
+        printer.finish(None, LineOutcome::Refused, console);
     }
 
     /// Returns the number of words in a leading `loginHSM` that is followed by another command, or

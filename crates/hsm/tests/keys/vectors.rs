@@ -12,7 +12,7 @@ use pkcs8::der::Encode;
 
 /// The expected result of a case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Verdict {
+enum VectorResult {
     Valid,
     Invalid,
     /// Either result passes: the implementation may accept or reject the input.
@@ -22,7 +22,7 @@ enum Verdict {
 struct Case<'a> {
     group: Vec<&'a str>,
     name: &'a str,
-    verdict: Verdict,
+    verdict: VectorResult,
     fields: Vec<Vec<u8>>,
 }
 
@@ -37,9 +37,9 @@ impl Case<'_> {
 
     fn check(&self, accepted: bool) {
         let right = match self.verdict {
-            Verdict::Valid => accepted,
-            Verdict::Invalid => !accepted,
-            Verdict::Acceptable => true,
+            VectorResult::Valid => accepted,
+            VectorResult::Invalid => !accepted,
+            VectorResult::Acceptable => true,
         };
         let group = &self.group[..self.group.len().min(2)];
         assert!(right, "{group:?} {} is {:?}, but not here", self.name, self.verdict);
@@ -65,15 +65,15 @@ fn run(file: &str, name: &str, expected: (usize, usize), mut check: impl FnMut(&
             continue;
         }
         let verdict = match words.next().unwrap() {
-            "+" => Verdict::Valid,
-            "-" => Verdict::Invalid,
-            "?" => Verdict::Acceptable,
+            "+" => VectorResult::Valid,
+            "-" => VectorResult::Invalid,
+            "?" => VectorResult::Acceptable,
             other => panic!("no verdict: {other}"),
         };
         let fields = words.map(hexadecimal).collect();
         check(&Case { group: group.clone(), name: first, verdict, fields });
         count += 1;
-        valid += usize::from(verdict == Verdict::Valid);
+        valid += usize::from(verdict == VectorResult::Valid);
     }
     println!("{name}: {count} cases, of which {valid} are valid");
     assert_eq!((count, valid), expected, "{name}");
@@ -88,7 +88,7 @@ fn verify(key: &[u8], mechanism: u32, message: &[u8], signature: &[u8]) -> bool 
     let [verdict, portable] = [Engine::AwsLc, Engine::Portable]
         .map(|engine| engine.verify(key, mechanism, message, signature).unwrap());
     assert_eq!(verdict, portable);
-    verdict == signature::Verdict::Valid
+    verdict == signature::VectorResult::Valid
 }
 
 #[test]
@@ -205,7 +205,7 @@ fn check_unwrap(
     key: WrappingKey<'_>,
     (blob, plaintext): (&[u8], &[u8]),
 ) {
-    if case.verdict == Verdict::Invalid {
+    if case.verdict == VectorResult::Invalid {
         let mechanism = Mechanism::from_number(mechanism).unwrap();
         let mut random = random::from_seed(71, 0);
         let opened = wrap::unwrap(mechanism, parameters, key, blob, &mut random);
@@ -237,7 +237,7 @@ fn key_wrap_passes_published_vectors() {
         let parameters = Parameters::default();
         let key = if mechanism == 9 { WrappingKey::Des3(key) } else { WrappingKey::Aes(key) };
         check_unwrap(case, mechanism, &parameters, key, (blob, plaintext));
-        if case.verdict == Verdict::Valid {
+        if case.verdict == VectorResult::Valid {
             let mut random = random::from_seed(72, 0);
             let mechanism = Mechanism::from_number(mechanism).unwrap();
             let wrapped = wrap::wrap(mechanism, &parameters, key, plaintext, &mut random);
@@ -266,7 +266,7 @@ fn aes_gcm_passes_published_vectors() {
             let whole = [&vector[..], blob].concat();
             check_unwrap(case, 11, &parameters, key, (&whole, plaintext));
         }
-        if case.verdict == Verdict::Valid && !plaintext.is_empty() {
+        if case.verdict == VectorResult::Valid && !plaintext.is_empty() {
             let mut random = random::from_seed(73, 0);
             let wrapped = wrap::wrap(Mechanism::AesGcm, &parameters, key, plaintext, &mut random);
             assert_eq!(wrapped.as_ref(), Ok(blob), "{}", case.name);

@@ -17,11 +17,11 @@ pub enum Judgment {
     NotRepeatable,
     /// `--check` rejects a second run even without a fault.
     FailsCheck,
-    Found(Verdict, Vec<Damage>),
+    Found(TrialVerdict, Vec<Damage>),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum TrialVerdict {
     FalseSuccess,
     LostKey,
     Hang,
@@ -38,7 +38,7 @@ pub enum Verdict {
     Duplicate,
 }
 
-impl Verdict {
+impl TrialVerdict {
     /// Whether the verdict is a failure in this trial, rather than a warning.
     pub fn is_failure(self, trial: Trial) -> bool {
         let is_risk = matches!(

@@ -16,7 +16,7 @@ mod tests;
 
 use evidence::Ending;
 pub use evidence::Evidence;
-pub use judgment::{Judgment, Verdict};
+pub use judgment::{Judgment, TrialVerdict};
 use rules::Rule;
 pub use rules::judge_second_run;
 

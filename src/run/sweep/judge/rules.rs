@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::evidence::Evidence;
-use super::judgment::{Judgment, Verdict};
+use super::judgment::{Judgment, TrialVerdict};
 use crate::run::snapshot::Snapshot;
 use crate::run::sweep::observation::Observation;
 use crate::run::sweep::outcome::Damage;
@@ -21,7 +21,7 @@ pub fn waiting_out_outage(evidence: &Evidence<'_>) -> Option<Judgment> {
 }
 
 pub fn hang(_: &Evidence<'_>) -> Option<Judgment> {
-    Some(Judgment::Found(Verdict::Hang, Vec::new()))
+    Some(Judgment::Found(TrialVerdict::Hang, Vec::new()))
 }
 
 /// The program deleted a key that a normal run keeps.
@@ -32,7 +32,7 @@ pub fn lost_key(evidence: &Evidence<'_>) -> Option<Judgment> {
             damage.push(Damage::Lost(key.name.to_string()));
         }
     }
-    finding(Verdict::LostKey, damage)
+    finding(TrialVerdict::LostKey, damage)
 }
 
 /// Like [`lost_key`], but also finds a key that was deleted without getting its usual replacement.
@@ -43,7 +43,7 @@ pub fn lost_or_unreplaced_key(evidence: &Evidence<'_>) -> Option<Judgment> {
             damage.push(Damage::Lost(key.name.to_string()));
         }
     }
-    finding(Verdict::LostKey, damage)
+    finding(TrialVerdict::LostKey, damage)
 }
 
 /// The program deleted a key without the backup that a normal run makes.
@@ -55,18 +55,18 @@ pub fn deletion_without_backup(evidence: &Evidence<'_>) -> Option<Judgment> {
             damage.push(Damage::DeletedWithoutBackup(key.name.to_string()));
         }
     }
-    finding(Verdict::UnsafeDeletion, damage)
+    finding(TrialVerdict::UnsafeDeletion, damage)
 }
 
 /// The program exited with 0, but didn't do its job.
 pub fn false_success(evidence: &Evidence<'_>) -> Option<Judgment> {
-    let verdict = broken_assumption(evidence.trial).unwrap_or(Verdict::FalseSuccess);
+    let verdict = broken_assumption(evidence.trial).unwrap_or(TrialVerdict::FalseSuccess);
     finding(verdict, evidence.damage())
 }
 
 /// The program exited with 0, but `--check` failed.
 pub fn failed_check(evidence: &Evidence<'_>) -> Option<Judgment> {
-    let verdict = broken_assumption(evidence.trial).unwrap_or(Verdict::FalseSuccess);
+    let verdict = broken_assumption(evidence.trial).unwrap_or(TrialVerdict::FalseSuccess);
     finding(verdict, check_damage(evidence))
 }
 
@@ -78,7 +78,7 @@ pub fn needless_failure(evidence: &Evidence<'_>) -> Option<Judgment> {
 
 /// The rerun exited with 0, but left the job unfinished or did part of it twice.
 pub fn unsafe_rerun(evidence: &Evidence<'_>) -> Option<Judgment> {
-    finding(Verdict::UnsafeRerun, evidence.damage())
+    finding(TrialVerdict::UnsafeRerun, evidence.damage())
 }
 
 pub fn rerun_passed_check(evidence: &Evidence<'_>) -> Option<Judgment> {
@@ -86,7 +86,7 @@ pub fn rerun_passed_check(evidence: &Evidence<'_>) -> Option<Judgment> {
 }
 
 pub fn rerun_failed_check(evidence: &Evidence<'_>) -> Option<Judgment> {
-    finding(Verdict::UnsafeRerun, check_damage(evidence))
+    finding(TrialVerdict::UnsafeRerun, check_damage(evidence))
 }
 
 /// The program has done all of its deletions, but not all of its work.
@@ -105,7 +105,8 @@ pub fn deletion_before_work(evidence: &Evidence<'_>) -> Option<Judgment> {
     }
 
     let is_unsafe = deleted.keys().any(|handle| evidence.was_deleted_despite_failure(*handle));
-    let verdict = if is_unsafe { Verdict::UnsafeDeletion } else { Verdict::EarlyDeletion };
+    let verdict =
+        if is_unsafe { TrialVerdict::UnsafeDeletion } else { TrialVerdict::EarlyDeletion };
     finding(verdict, deleted.values().map(|key| Damage::Deleted(key.name.to_string())).collect())
 }
 
@@ -125,7 +126,7 @@ pub fn duplicate(evidence: &Evidence<'_>) -> Option<Judgment> {
             duplicates.insert(name.to_string());
         }
     }
-    finding(Verdict::Duplicate, duplicates.into_iter().map(Damage::Duplicate).collect())
+    finding(TrialVerdict::Duplicate, duplicates.into_iter().map(Damage::Duplicate).collect())
 }
 
 /// The cluster is just as a normal run finds it, so something else stops the rerun, such as a stale
@@ -138,7 +139,7 @@ pub fn blocked_rerun(evidence: &Evidence<'_>) -> Option<Judgment> {
     if evidence.has_changed_cluster(evidence.run) || evidence.has_changed_cluster(rerun) {
         return None;
     }
-    finding(Verdict::BlockedRerun, vec![Damage::Status(rerun.status?)])
+    finding(TrialVerdict::BlockedRerun, vec![Damage::Status(rerun.status?)])
 }
 
 /// The program changed the cluster, but didn't finish. Refusing to continue may be deliberate.
@@ -167,7 +168,7 @@ pub fn judge_second_run(before: &Snapshot, first: &Snapshot, second: &Observatio
     }
 
     if !lost.is_empty() {
-        Judgment::Found(Verdict::LostKey, lost)
+        Judgment::Found(TrialVerdict::LostKey, lost)
     } else if second.failed_check.is_some() {
         Judgment::FailsCheck
     } else {
@@ -176,10 +177,10 @@ pub fn judge_second_run(before: &Snapshot, first: &Snapshot, second: &Observatio
 }
 
 /// The verdict of a trial that only makes kmu behave more like AWS.
-fn broken_assumption(trial: Trial) -> Option<Verdict> {
+fn broken_assumption(trial: Trial) -> Option<TrialVerdict> {
     match trial {
-        Trial::Handles => Some(Verdict::FixedHandles),
-        Trial::Padding => Some(Verdict::UnhandledPadding),
+        Trial::Handles => Some(TrialVerdict::FixedHandles),
+        Trial::Padding => Some(TrialVerdict::UnhandledPadding),
         _ => None,
     }
 }
@@ -192,6 +193,6 @@ fn check_damage(evidence: &Evidence<'_>) -> Vec<Damage> {
 }
 
 /// A finding with this verdict, if there is any damage.
-fn finding(verdict: Verdict, damage: Vec<Damage>) -> Option<Judgment> {
+fn finding(verdict: TrialVerdict, damage: Vec<Damage>) -> Option<Judgment> {
     if damage.is_empty() { None } else { Some(Judgment::Found(verdict, damage)) }
 }

@@ -18,7 +18,7 @@ use crate::run::key_state::{KeyName, KeyState};
 use crate::run::process::Status;
 use crate::run::snapshot::Snapshot;
 use crate::run::sweep::observation::{FailedCheck, Observation};
-use crate::run::sweep::outcome::Outcome;
+use crate::run::sweep::outcome::RunOutcome;
 use kmu_cluster_setup::run::Progress;
 use kmu_cluster_setup::run::journal::{CallResult, RequestKind, SentRequest};
 use kmu_hsm::key::Class;
@@ -64,7 +64,7 @@ impl Model {
             }
         }
 
-        let outcome = Outcome { snapshot: self.snapshot(), files: self.files.clone() };
+        let outcome = RunOutcome { snapshot: self.snapshot(), files: self.files.clone() };
         Observation {
             status,
             calls,

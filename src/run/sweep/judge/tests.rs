@@ -1,7 +1,7 @@
 //! Tables of trials and their judgments. `test_support` explains the notation for runs.
 
 use super::test_support::Model;
-use super::{Evidence, Judgment, Verdict, judge, judge_second_run};
+use super::{Evidence, Judgment, TrialVerdict, judge, judge_second_run};
 use crate::run::sweep::comparison::Comparison;
 use crate::run::sweep::observation::Observation;
 use crate::run::sweep::outcome::Damage;
@@ -426,11 +426,14 @@ fn second_run_may_do_anything_but_destroy_the_work_of_the_first() {
 
 #[test]
 fn risks_and_findings_with_a_node_down_are_only_warnings() {
-    assert!(Verdict::LostKey.is_failure(Trial::Outage(1)));
-    assert!(!Verdict::LostKey.is_failure(Trial::NodeDown(1)));
-    for risk in
-        [Verdict::UnsafeRerun, Verdict::BlockedRerun, Verdict::EarlyDeletion, Verdict::Duplicate]
-    {
+    assert!(TrialVerdict::LostKey.is_failure(Trial::Outage(1)));
+    assert!(!TrialVerdict::LostKey.is_failure(Trial::NodeDown(1)));
+    for risk in [
+        TrialVerdict::UnsafeRerun,
+        TrialVerdict::BlockedRerun,
+        TrialVerdict::EarlyDeletion,
+        TrialVerdict::Duplicate,
+    ] {
         assert!(!risk.is_failure(Trial::Outage(1)), "{risk:?}");
     }
 }

@@ -48,7 +48,7 @@ fn write(
     label: &'static str,
     file: &Word,
     send: impl FnMut(&mut kmu_hsm::Admitted<'_>) -> Answer<Vec<u8>>,
-) -> Outcome {
+) -> LineOutcome {
     let mut failure = None;
     let outcome = context.send_to_each_with(send, |context, number, der| {
         match write_pem(Path::new(file.as_str()), label, &der) {
@@ -59,7 +59,7 @@ fn write(
 
     let Some(reason) = failure else { return outcome };
     context.reject(&reason);
-    Outcome::Ran(ReturnCode::WRITE_OUTPUT_FILE)
+    LineOutcome::Ran(ReturnCode::WRITE_OUTPUT_FILE)
 }
 
 fn write_pem(path: &Path, label: &'static str, der: &[u8]) -> io::Result<()> {
@@ -77,7 +77,7 @@ fn read_certificate(file: &Word) -> Result<Vec<u8>, String> {
 }
 
 /// Runs `storeCert <file> <type>`.
-fn store(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+fn store(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     const PARTITION_CERTIFICATE: u32 = 8;
 
     let Ok(subject) = words[1].parse() else { return context.show_usage() };

@@ -22,7 +22,7 @@ struct KeyList {
 }
 
 /// Runs `findAllKeys <user id> <key hash (0/1)> [<output file>]`.
-fn run(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+fn run(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     let Ok(user) = words[0].parse() else { return context.show_usage() };
     let with_hash = match words[1].as_str() {
         "0" => false,

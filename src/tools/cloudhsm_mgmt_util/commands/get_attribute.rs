@@ -23,7 +23,7 @@ const LATER_ATTRIBUTES: &[u32] = &[
 ];
 
 /// Runs `getAttribute <key handle> <attribute id> [<filename>]`.
-fn get(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+fn get(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     let Ok(handle) = words[0].parse().map(Handle) else { return context.show_usage() };
     let Ok(attribute_id) = words[1].parse() else { return context.show_usage() };
     let file = words.get(2);
@@ -50,7 +50,7 @@ fn get(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     outcome
 }
 
-fn list(context: &mut Context<'_>, _words: &[Word]) -> Outcome {
+fn list(context: &mut Context<'_>, _words: &[Word]) -> LineOutcome {
     debug_assert!(ATTRIBUTES.len() < LATER_ATTRIBUTES.len());
     let numbers = match context.servers.wording {
         Wording::FirstAws => FIRST_ATTRIBUTES,
@@ -64,7 +64,7 @@ fn list(context: &mut Context<'_>, _words: &[Word]) -> Outcome {
         text += &format!("      {name:<32}= {number}\n");
     }
     context.print(&text);
-    Outcome::Ran(ReturnCode::SUCCESS)
+    LineOutcome::Ran(ReturnCode::SUCCESS)
 }
 
 fn describe((attribute, value): &(Attribute, AttributeValue)) -> String {

@@ -15,7 +15,7 @@ pub static COMMAND: Command = Command {
         };
         let row = describe(context, number);
         context.print(&format!("{TITLES}{row}"));
-        Outcome::Ran(ReturnCode::SUCCESS)
+        LineOutcome::Ran(ReturnCode::SUCCESS)
     })
 };
 
@@ -25,7 +25,7 @@ pub static CLUSTER: Command = Command {
     ..Command::new("getClusterInfo", &[], cluster_info)
 };
 
-fn cluster_info(context: &mut Context<'_>, _words: &[Word]) -> Outcome {
+fn cluster_info(context: &mut Context<'_>, _words: &[Word]) -> LineOutcome {
     // Azure's tool discovers the other servers automatically.
     let finds_all = context.servers.wording == Wording::Azure;
     let servers: Vec<_> =
@@ -44,7 +44,7 @@ fn cluster_info(context: &mut Context<'_>, _words: &[Word]) -> Outcome {
     }
 
     context.print(&text);
-    Outcome::Ran(ReturnCode::SUCCESS)
+    LineOutcome::Ran(ReturnCode::SUCCESS)
 }
 
 /// Formats a server's row in the output of `info server`.

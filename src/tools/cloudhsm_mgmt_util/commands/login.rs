@@ -25,7 +25,7 @@ pub static LOG_OUT: Command = Command {
 pub static ENABLE_E2E: Command =
     Command { needs_no_certificate: true, ..Command::new("enable_e2e", &[], enable_e2e) };
 
-fn enable_e2e(context: &mut Context<'_>, _words: &[Word]) -> Outcome {
+fn enable_e2e(context: &mut Context<'_>, _words: &[Word]) -> LineOutcome {
     // The user may have supplied the certificate since startup.
     if context.servers.missing_certificate.as_ref().is_some_and(|file| file.exists()) {
         context.servers.missing_certificate = None;
@@ -44,9 +44,9 @@ fn enable_e2e(context: &mut Context<'_>, _words: &[Word]) -> Outcome {
     }
 
     if context.servers.missing_certificate.is_some() {
-        Outcome::Refused
+        LineOutcome::Refused
     } else {
-        Outcome::Ran(ReturnCode::SUCCESS)
+        LineOutcome::Ran(ReturnCode::SUCCESS)
     }
 }
 
@@ -56,13 +56,13 @@ pub fn login_type(word: &str) -> Option<LoginType> {
 }
 
 /// Runs `loginHSM <user-type> <user-name> [<password>] [-2fa <file>]`.
-fn log_in(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+fn log_in(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     let Some(login_type) = login_type(&words[0]) else {
         return context.reject("invalid user type");
     };
     let name = words[1].as_str();
     let Some(password) = context.password(words.get(2)) else {
-        return Outcome::Refused;
+        return LineOutcome::Refused;
     };
 
     let challenge = match words.get(3) {

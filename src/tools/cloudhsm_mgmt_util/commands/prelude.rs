@@ -1,7 +1,7 @@
 //! Imports that most commands need.
 
 pub use crate::shell::input::words::Word;
-pub use crate::shell::tool::Outcome;
+pub use crate::shell::tool::LineOutcome;
 pub use crate::tools::cloudhsm_mgmt_util::command::{Command, CommandMode};
 pub use crate::tools::cloudhsm_mgmt_util::context::Context;
 pub use crate::tools::cloudhsm_mgmt_util::parameter::*;

@@ -38,7 +38,7 @@ pub static SET_M_VALUE: Command = Command {
         let Ok(m_value) = words[1].parse() else { return context.show_usage() };
 
         if !context.confirm() {
-            return Outcome::Nothing;
+            return LineOutcome::Nothing;
         }
         context.print_action(&format!("Setting M Value({m_value}) for {}", service.number()));
         context.send_to_each(|request| request.set_m_value(service, m_value))
@@ -65,7 +65,7 @@ pub fn service(word: &Word) -> Option<Service> {
 }
 
 /// Runs `registerQuorumPubKey <user-type> <user-name> <token> <signed-token> <public-key>`.
-fn register(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+fn register(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     let Some(user_type) = login_type(&words[0]) else { return context.reject("invalid user type") };
     let key = match signed_key(context, &words[2], &words[3], &words[4]) {
         Ok(key) => key,
@@ -73,7 +73,7 @@ fn register(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     };
 
     if !context.confirm() {
-        return Outcome::Nothing;
+        return LineOutcome::Nothing;
     }
     context.send_to_each(|request| request.register_key_of(user_type, &words[1], &key))
 }

@@ -15,7 +15,7 @@ pub static SERVER: Command = Command {
         let is_unencrypted = is_unencrypted(context.servers.selected_session());
         let mode = if is_unencrypted { "Unencrypted" } else { "E2E" };
         context.print(&format!("Server is in '{mode}' mode...\n"));
-        Outcome::Ran(ReturnCode::SUCCESS)
+        LineOutcome::Ran(ReturnCode::SUCCESS)
     })
 };
 
@@ -24,7 +24,7 @@ pub static EXIT: Command = Command {
     needs_no_certificate: true,
     ..Command::new("exit", &[], |context, _| {
         context.servers.selected = None;
-        Outcome::Ran(ReturnCode::SUCCESS)
+        LineOutcome::Ran(ReturnCode::SUCCESS)
     })
 };
 
@@ -33,6 +33,6 @@ pub static QUIT: Command = Command {
     needs_no_certificate: true,
     ..Command::new("quit", &[], |context, _| {
         context.print_farewell();
-        Outcome::Exit
+        LineOutcome::Exit
     })
 };

@@ -13,7 +13,7 @@ pub static COMMAND: Command = Command {
         let value = &words[2];
 
         if !context.confirm() {
-            return Outcome::Nothing;
+            return LineOutcome::Nothing;
         }
         context.send_to_each(|request| request.change_attribute(handle, attribute, value))
     })

@@ -22,7 +22,7 @@ pub static COMMAND: Command = Command {
         };
 
         if !context.confirm() {
-            return Outcome::Nothing;
+            return LineOutcome::Nothing;
         }
         context.send_to_each(|request| request.share_key(handle, user, is_shared))
     })

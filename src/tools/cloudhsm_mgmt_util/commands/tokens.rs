@@ -26,7 +26,7 @@ pub static LIST: Command =
     Command { operation: Operation::Token, ..Command::new("listTokens", &[], list) };
 
 /// Runs `getToken <service> <CO name> <file>`.
-fn get(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+fn get(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     let Some(service) = service(&words[0]) else { return context.show_usage() };
     let request =
         GetToken { service, key: Handle(0), user_name: words[1].to_string(), recreate: true };
@@ -64,13 +64,13 @@ fn get(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     outcome
 }
 
-fn not_written(context: &mut Context<'_>, file: &str, error: &io::Error) -> Outcome {
+fn not_written(context: &mut Context<'_>, file: &str, error: &io::Error) -> LineOutcome {
     context.reject(&format!("{file} can't be written: {error}"));
-    Outcome::Ran(ReturnCode::WRITE_OUTPUT_FILE)
+    LineOutcome::Ran(ReturnCode::WRITE_OUTPUT_FILE)
 }
 
 /// Runs `approveToken <approval file>`.
-fn approve(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+fn approve(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     let file = Path::new(words[0].as_str());
     if let Some(recorder) = context.console.recorder() {
         recorder.note_approvals(approvals::files_in(file));
@@ -95,14 +95,14 @@ fn approve(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     outcome
 }
 
-fn reject_approval(context: &mut Context<'_>, error: &ApprovalError) -> Outcome {
+fn reject_approval(context: &mut Context<'_>, error: &ApprovalError) -> LineOutcome {
     if let Some(detail) = error.detail() {
         context.console.warn(&detail);
     }
     context.reject(&error.to_string())
 }
 
-fn list(context: &mut Context<'_>, _words: &[Word]) -> Outcome {
+fn list(context: &mut Context<'_>, _words: &[Word]) -> LineOutcome {
     let outcome = context.send_to_each_with(
         |request| request.list_tokens(),
         |context, number, tokens| print_tokens(context, number, &tokens),

@@ -77,7 +77,7 @@ pub static GET_INFO: Command =
         context.write_or_print(outcome, &text, words.get(1))
     });
 
-fn create(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+fn create(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     let type_name = words[0].as_str();
     let name = words[1].as_str();
     let Some(user_type) = UserType::from_word(type_name) else {
@@ -86,19 +86,19 @@ fn create(context: &mut Context<'_>, words: &[Word]) -> Outcome {
 
     let action = format!("Creating User {name}({type_name})");
     let Some(credentials) = credentials(context, words, &action) else {
-        return Outcome::Refused;
+        return LineOutcome::Refused;
     };
     context.send_to_each(|request| request.create_user(user_type, name, &credentials))
 }
 
-fn change_password(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+fn change_password(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     let type_name = words[0].as_str();
     let name = words[1].as_str();
     let Some(user_type) = login_type(type_name) else { return context.reject("invalid user type") };
 
     let action = format!("Changing password for {name}({type_name})");
     let Some(credentials) = credentials(context, words, &action) else {
-        return Outcome::Refused;
+        return LineOutcome::Refused;
     };
     context.send_to_each(|request| request.change_password(user_type, name, &credentials))
 }

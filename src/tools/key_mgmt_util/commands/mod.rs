@@ -47,7 +47,7 @@ mod wrap_key;
 
 use crate::shell::completion::suggest::nearest_with_synonyms;
 use crate::shell::input::words::{Word, is_comment};
-use crate::shell::tool::{COMMENT_HINT, Console, Outcome, asks_for_help};
+use crate::shell::tool::{COMMENT_HINT, Console, LineOutcome, asks_for_help};
 use crate::shell::{Presentation, inspect, keys};
 use crate::tools::existence::{is_unknown_key, is_unknown_user};
 use crate::tools::key_mgmt_util::context::{Context, Presenter};
@@ -138,13 +138,13 @@ pub fn run(
     presenter: &mut dyn Presenter,
     words: &[Word],
     is_extended: bool,
-) -> Outcome {
+) -> LineOutcome {
     let (name, words) = match words {
         [] => ("help", words),
         [name, rest @ ..] => (name.as_str(), rest),
     };
     if is_exit(name) {
-        return Outcome::Exit;
+        return LineOutcome::Exit;
     }
 
     let unknown = |name| unknown_reply(name, session.vendor(), is_extended, console.presentation());
@@ -152,17 +152,17 @@ pub fn run(
         let topic = words.first().map_or("help", |word| word.as_str());
         let reply = help_reply(topic).unwrap_or_else(|| unknown(topic));
         presenter.show(&reply, console);
-        return Outcome::Helped;
+        return LineOutcome::Helped;
     }
     let Some(command) = find(name) else {
         presenter.show(&unknown(name), console);
-        return Outcome::Refused;
+        return LineOutcome::Refused;
     };
 
     let request = RequestInfo { command: command.name(), operation: command.operation, user: None };
     let context = &mut Context { session, request, console, presenter, nearest_name };
     match parse_and_run(command, words, context, is_extended) {
-        Ok(code) => Outcome::Ran(code),
+        Ok(code) => LineOutcome::Ran(code),
         Err(usage) => reject(command, usage, context),
     }
 }
@@ -214,7 +214,7 @@ fn keys_labeled(session: &Session, label: &str) -> Result<Vec<(Handle, Class)>, 
 ///
 /// Some commands query the partition's FIPS state before they print their help. For those, an
 /// unreachable cluster produces a connection error in place of the help.
-fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Outcome {
+fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> LineOutcome {
     if command.partition_query != PartitionQuery::Never
         && let Some(status) = context.session.unreachable()
     {
@@ -223,10 +223,10 @@ fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Out
             usage.messages.truncate(usage.messages_before_checks);
         }
         context.show(&Reply::PartitionQueryFailed(usage, status));
-        return Outcome::Ran(code);
+        return LineOutcome::Ran(code);
     }
 
-    let outcome = if usage.help_requested { Outcome::Helped } else { Outcome::Refused };
+    let outcome = if usage.help_requested { LineOutcome::Helped } else { LineOutcome::Refused };
     context.show(&Reply::Usage(command.name(), usage));
     outcome
 }

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 use crate::shell::input::words::Word;
 use crate::shell::output::escape::escape_json;
-use crate::shell::tool::Outcome;
+use crate::shell::tool::LineOutcome;
 use crate::tools::key_mgmt_util::commands;
 use kmu_hsm::return_code::ReturnCode;
 use values::NodeResult;
@@ -92,10 +92,10 @@ impl JsonRecord {
     /// `name` is the command name as typed, or `None` if the input line was empty or refused (for
     /// example, because it couldn't be split into words). An unknown name is left out of the JSON,
     /// because it could be a password.
-    pub fn finish(self, name: Option<&Word>, outcome: Outcome) -> String {
+    pub fn finish(self, name: Option<&Word>, outcome: LineOutcome) -> String {
         let command = name.and_then(|name| canonical_name(name));
         let code = match outcome {
-            Outcome::Ran(code) => Some(code.into()),
+            LineOutcome::Ran(code) => Some(code.into()),
             _ => None,
         };
         line(&Object { schema: SCHEMA, command, ok: outcome.is_success(), code, record: self })
