@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::support::{Scratch, keys};
 use kmu::shell::input::words::Word;
-use kmu::shell::tool::{Console, NoAnswer, Outcome};
+use kmu::shell::tool::{Console, LineOutcome, NoAnswer};
 use kmu::tools::key_mgmt_util::commands;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 use kmu::tools::key_mgmt_util::printer::Printer;
@@ -87,7 +87,7 @@ fn run(hsm: &mut Session, line: &str) -> (u32, Vec<u64>) {
     let output = console.0.to_lowercase();
     let number = |text: &str| text.split_whitespace().next()?.parse().ok();
     match outcome {
-        Outcome::Ran(code) => {
+        LineOutcome::Ran(code) => {
             (code.0, output.split("key handle:").skip(1).filter_map(number).collect())
         }
         other => panic!("{line}: {other:?}"),

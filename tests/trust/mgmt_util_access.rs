@@ -9,7 +9,7 @@ use crate::access_matrix::table;
 use crate::support::{Scratch, keys};
 use kmu::shell::Presentation;
 use kmu::shell::input::words::{self, Word};
-use kmu::shell::tool::{Console, NoAnswer, Outcome, Tool};
+use kmu::shell::tool::{Console, LineOutcome, NoAnswer, Tool};
 use kmu::tools::cloudhsm_mgmt_util::commands::COMMANDS;
 use kmu::tools::cloudhsm_mgmt_util::servers::Servers;
 use kmu::tools::cloudhsm_mgmt_util::tool::CloudhsmMgmtUtil;
@@ -71,7 +71,7 @@ fn cluster() -> Arc<Cluster> {
 
 fn run(tool: &mut CloudhsmMgmtUtil, line: &str) -> u32 {
     match tool.run(&words::split(line).unwrap(), &mut ConfirmingConsole) {
-        Outcome::Ran(code) => code.0,
+        LineOutcome::Ran(code) => code.0,
         other => panic!("{line}: {other:?}"),
     }
 }

@@ -88,7 +88,7 @@ fn verify(key: &[u8], mechanism: u32, message: &[u8], signature: &[u8]) -> bool 
     let [verdict, portable] = [Engine::AwsLc, Engine::Portable]
         .map(|engine| engine.verify(key, mechanism, message, signature).unwrap());
     assert_eq!(verdict, portable);
-    verdict == signature::VectorResult::Valid
+    verdict == signature::Verdict::Valid
 }
 
 #[test]
