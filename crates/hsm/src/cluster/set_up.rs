@@ -124,7 +124,7 @@ fn write_initial_state(
     if settings.users.iter().any(|user| user.user_type == UserType::PrecryptoOfficer) {
         change.set_setting(DELIVERED, "1")?;
     }
-    change.mark_copied()?;
+    change.mark_public_keys_migrated()?;
     hsm_type::write(&change, HsmType::Hsm2m)?;
 
     for row in &rows {

@@ -152,7 +152,7 @@ fn refresh(state: &mut Store, cluster_key: &SealingKey) -> Outcome<()> {
             }
         }
 
-        change.mark_copied()?;
+        change.mark_public_keys_migrated()?;
         Ok(change.commit()?)
     })
 }

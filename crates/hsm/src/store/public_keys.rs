@@ -59,7 +59,7 @@ impl View<'_> {
 impl Change<'_> {
     /// Records that the existing public keys now have unencrypted copies, so that the migration
     /// doesn't run again. See `has_migrated_public_keys`.
-    pub(crate) fn mark_copied(&self) -> Result<(), Error> {
+    pub(crate) fn mark_public_keys_migrated(&self) -> Result<(), Error> {
         self.set_setting(MIGRATED, "1")
     }
 
