@@ -14,15 +14,15 @@ impl Store {
     pub fn copy_to(&mut self, target: &mut Self) -> Result<(), Error> {
         let needs_lock = self.is_writable() && matches!(self.endpoint, Endpoint::Sqlite(_));
         if needs_lock {
+            // This transaction writes nothing, and serves only to hold the lock.
             self.backend.begin()?;
-        }
-
-        let outcome = self.copy_tables(target);
-        if needs_lock {
+            let outcome = self.copy_tables(target);
             self.backend.roll_back();
+            outcome?;
+        } else {
+            self.copy_tables(target)?;
         }
 
-        outcome?;
         if target.backend.is_upgrading()? {
             // The copy replaced the `keys` table with an old-format one. Reconnect, because the
             // connection still assumes that the search indexes exist.
@@ -33,7 +33,9 @@ impl Store {
         target.sync()
     }
 
+    /// Copies all rows except the audit log into `target`, in one transaction.
     fn copy_tables(&self, target: &mut Self) -> Result<(), Error> {
+        // Only SQLite can hold keys that are still in format 1.
         if !matches!(target.endpoint, Endpoint::Sqlite(_)) {
             self.check_upgraded()?;
         }
@@ -48,7 +50,7 @@ impl Store {
         } else {
             keys::COLUMNS.to_owned()
         };
-        let tables = tables(&key_columns);
+        let tables = tables_to_copy(&key_columns);
         let queries = tables.map(|(table, columns)| format!("SELECT {columns} FROM {table}"));
 
         let bulk_load = change.backend.around_bulk_load();
@@ -69,7 +71,7 @@ impl Store {
 }
 
 /// The tables to copy, with their columns. The audit log isn't copied.
-fn tables(key_columns: &str) -> [(&str, &str); 5] {
+fn tables_to_copy(key_columns: &str) -> [(&str, &str); 5] {
     [
         ("settings", "name, value"),
         ("blobs", "name, value"),

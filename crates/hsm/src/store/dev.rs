@@ -35,7 +35,9 @@ pub fn check_outside_dev(path: &Path) -> io::Result<()> {
             Ok(real_path) => resolved = real_path,
             // The path exists but can't be resolved, as with a `/dev/fd` link to a deleted file.
             Err(_) if resolved.exists() => return Ok(()),
+            // The component is missing, or is a dangling symlink that may point into `/dev`.
             Err(error) if error.kind() == io::ErrorKind::NotFound => check_link_target(&resolved)?,
+            // Otherwise, continue with the component as it is written.
             Err(_) => {}
         }
 

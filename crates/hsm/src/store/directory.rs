@@ -32,14 +32,8 @@ impl Store {
     /// Any [`Error`]. Existing files are not changed.
     pub fn open(directory: &Path, lock_timeout: Duration) -> Result<Self, Error> {
         let file = directory.join(FILE_NAME);
-        // Check an existing directory first, so that no database is left behind in a rejected one.
-        // `/dev` gets its own error below, because a subdirectory of it wouldn't do either.
-        if let Ok(metadata) = directory.metadata()
-            && metadata.is_dir()
-            && super::dev::check_outside_dev(&file).is_ok()
-        {
-            permissions::check_writers(directory, &metadata)?;
-        }
+        // Check this first, so that no database is left behind in a rejected directory.
+        check_existing_directory(directory, &file)?;
 
         let mut attempts = 0;
         loop {
@@ -59,7 +53,7 @@ impl Store {
             let store = Self::connect(Endpoint::Sqlite(endpoint));
 
             // Another process may have deleted or replaced the database while we waited for the
-            // lock.
+            // lock. If so, start over.
             if permissions::identity(file.metadata()) == identity_before {
                 return store;
             }
@@ -149,6 +143,7 @@ fn count(file: &Path) -> Result<Contents, Error> {
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = Connection::open_with_flags(file, flags)?;
     let format: i64 = connection.pragma_query_value(None, "user_version", |row| row.get(0))?;
+    // SQLite's default of 0 means that kmu has never set up this database.
     if format == 0 {
         return Err(Error::UnknownFormat(format));
     }
@@ -159,6 +154,18 @@ fn count(file: &Path) -> Result<Contents, Error> {
     let counts = connection
         .query_row(sql, [], |row| Ok(Contents { users: row.get(0)?, keys: row.get(1)? }))?;
     Ok(counts)
+}
+
+/// Checks who can write to `directory`, if it exists. `file` is the database in it.
+fn check_existing_directory(directory: &Path, file: &Path) -> Result<(), Error> {
+    // `/dev` gets its own error later, because a subdirectory of it wouldn't do either.
+    if let Ok(metadata) = directory.metadata()
+        && metadata.is_dir()
+        && super::dev::check_outside_dev(file).is_ok()
+    {
+        permissions::check_writers(directory, &metadata)?;
+    }
+    Ok(())
 }
 
 /// Locks a database exclusively until the returned connection is dropped.

@@ -35,11 +35,11 @@ impl View<'_> {
         Ok(tables.is_some_and(|count| count > 0))
     }
 
-    /// Returns up to `most` of this cluster's events with an ID greater than `after`.
-    pub(crate) fn events(&self, after: i64, most: u64) -> Result<Vec<EventRow>, Error> {
+    /// Returns up to `limit` of this cluster's events with an ID greater than `after_id`.
+    pub(crate) fn events(&self, after_id: i64, limit: u64) -> Result<Vec<EventRow>, Error> {
         let sql = "SELECT id, at, event FROM audit_log WHERE id > ?1 AND cluster = ?2
                    ORDER BY id LIMIT ?3";
-        let values = [after.into(), self.backend.identity().into(), most.into()];
+        let values = [after_id.into(), self.backend.identity().into(), limit.into()];
 
         let mut events = Vec::new();
         for row in self.backend.query(sql, &values)? {

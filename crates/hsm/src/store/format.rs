@@ -93,7 +93,7 @@ fn next_step(connection: &Connection) -> Result<Option<Step>, Error> {
         // Without the expected columns, `prepare` rejects the database as an unknown format.
         1 if has_key_columns(connection) => &CONVERT_USERS,
         // The database is marked as format 2 but still has format 1 keys. An earlier version of kmu
-        // left it that way by migrating only the users.
+        // left it that way by migrating only the users. Only its format number has to change.
         2 if has_old_keys(connection)? => &[],
         _ => return Ok(None),
     };

@@ -152,6 +152,7 @@ fn has_scheme(text: &str) -> bool {
         return true;
     }
 
+    // Recognize typos such as `postgres:host` and `postgres//host`.
     let has_known_name = text.starts_with("postgres") || text.starts_with("jdbc");
     let has_separator = first_component.contains(':') || text.contains("//");
     has_known_name && has_separator

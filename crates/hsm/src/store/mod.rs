@@ -110,8 +110,11 @@ impl Store {
         Self::connect(Endpoint::Sqlite(sqlite::Endpoint::in_memory()))
     }
 
+    /// Opens a connection to the database at `endpoint`.
     pub(crate) fn connect(endpoint: Endpoint) -> Result<Self, Error> {
         let backend = endpoint.connect()?;
+        // Make later connections fail if this cluster has been replaced by another of the same
+        // name.
         #[cfg(feature = "postgres")]
         let endpoint = match endpoint {
             Endpoint::Postgres(endpoint) => {

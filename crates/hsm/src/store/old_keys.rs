@@ -58,7 +58,8 @@ impl Change<'_> {
     pub(crate) fn replace_keys_table(&self) -> Result<Vec<i64>, Error> {
         // A database marked as format 1 may already have a current `keys` table, because some
         // development versions of kmu wrote that combination. There is nothing to migrate then.
-        if self.read().first(HAS_OLD_KEYS, &[])? == Some(0u8) {
+        let old_column_count: Option<u8> = self.read().first(HAS_OLD_KEYS, &[])?;
+        if old_column_count == Some(0) {
             return Ok(Vec::new());
         }
         // Don't use an index: a damaged one may lack some keys.
@@ -111,6 +112,7 @@ impl Change<'_> {
         if damaged.is_empty() {
             self.backend.execute("DROP TABLE IF EXISTS damaged_keys", &[])?;
         } else {
+            // So far, `damaged_keys` is the whole format 1 table.
             let damaged = damaged.iter().map(i64::to_string).collect::<Vec<_>>().join(", ");
             let sql = format!("DELETE FROM damaged_keys WHERE handle NOT IN ({damaged})");
             self.backend.execute(&sql, &[])?;
@@ -123,8 +125,11 @@ impl Change<'_> {
 }
 
 /// Decodes a format 1 row: `keys::COLUMNS`, followed by `OLD_COLUMNS`.
+///
+/// Returns the key's attributes and its encrypted material, or `None` if the row is damaged.
 fn old_key(columns: &mut Columns) -> Option<(Key, Vec<u8>)> {
     let KeyRow { index, sealed } = keys::key_from_columns(columns).ok()?;
+    // Each `read` takes the next column, so the order of these fields matters.
     let key = Key {
         handle: Handle(index.handle),
         class: Class::from_number(index.class)?,

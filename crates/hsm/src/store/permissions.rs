@@ -117,6 +117,7 @@ pub fn check_writers(path: &Path, metadata: &Metadata) -> Result<(), Error> {
 
     let is_protected = match metadata.mode() & (GROUP_WRITE | OTHERS_WRITE) {
         0 => true,
+        // The group may write if the owner is its only member, and no ACL adds anyone else.
         GROUP_WRITE => has_private_group(metadata.uid(), metadata.gid()) && !has_access_list(path),
         _ => false,
     };

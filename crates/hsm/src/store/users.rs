@@ -77,6 +77,7 @@ const ALL_NODES: i64 = -1;
 fn user_from_columns(columns: &mut Columns) -> Result<UserRow, Error> {
     Ok(UserRow {
         id: columns.read()?,
+        // `ALL_NODES` is negative, so it becomes `None`.
         node: u8::try_from(columns.read::<i64>()?).ok(),
         name: columns.read()?,
         user_type: columns.read()?,
@@ -94,14 +95,12 @@ fn user_from_columns(columns: &mut Columns) -> Result<UserRow, Error> {
 /// old row. If `node` is `None`, returns the up-to-date rows.
 #[must_use]
 pub fn known_to(rows: &[UserRow], node: Option<u8>) -> Vec<UserRow> {
+    let has_own_row = |user| rows.iter().any(|row| row.id == user && row.node == node);
+
     let mut users = Vec::new();
     for row in rows {
         // A row for all nodes applies unless `node` has its own row for the same user.
-        let applies = if row.node == node {
-            true
-        } else {
-            row.node.is_none() && !rows.iter().any(|other| other.id == row.id && other.node == node)
-        };
+        let applies = row.node == node || (row.node.is_none() && !has_own_row(row.id));
 
         let is_deleted = row.sealed.is_empty();
         if applies && !is_deleted {

@@ -76,6 +76,7 @@ impl From<&KeyFilter> for KeySearch {
 }
 
 impl KeySearch {
+    /// Builds the search's `WHERE` clause and the values of its parameters.
     fn condition(&self) -> Condition {
         let mut terms = self.group_terms();
         let mut values = Vec::new();
@@ -91,7 +92,9 @@ impl KeySearch {
             values.push(value);
         }
 
-        Condition { sql: terms.join(" AND "), selects_groups: values.is_empty(), values }
+        // Without exact matches, the clause refers only to the columns that define key groups.
+        let selects_groups = values.is_empty();
+        Condition { sql: terms.join(" AND "), selects_groups, values }
     }
 
     /// Returns the columns that must have a given value, most selective first.
@@ -110,17 +113,8 @@ impl KeySearch {
             matches.push(("label", Value::Text(label.clone())));
         }
 
-        // Empty values match many keys, so they go last. Among them the label goes first, because
-        // its index includes empty values, unlike the ID and modulus indexes.
-        matches.sort_by_key(|(column, value)| {
-            if !value.is_empty() {
-                0
-            } else if *column == "label" {
-                1
-            } else {
-                2
-            }
-        });
+        // The sort is stable, so columns of equal rank keep the order above.
+        matches.sort_by_key(|(column, value)| selectivity_rank(column, value));
         matches
     }
 
@@ -150,6 +144,7 @@ impl KeySearch {
             terms.push(sharing_term(user));
         }
 
+        // A user sees the keys that they own or share, and all keys of the public class.
         for &(user, class) in filter.visible_to.iter().chain(&self.also_visible_to) {
             terms.push(format!("(owner = {user} OR class = {class} OR {})", sharing_term(user)));
         }
@@ -162,13 +157,25 @@ impl KeySearch {
 fn indexed_term(column: &str, value: &Value) -> String {
     match column {
         "modulus" if !value.is_empty() => {
-            let stored = modulus_prefix("modulus");
-            let wanted = modulus_prefix("?1");
-            format!("length(modulus) > 0 AND {stored} = {wanted} AND modulus = ?1")
+            // The index covers only a prefix of the modulus.
+            let stored_prefix = modulus_prefix("modulus");
+            let wanted_prefix = modulus_prefix("?1");
+            format!("length(modulus) > 0 AND {stored_prefix} = {wanted_prefix} AND modulus = ?1")
         }
         "id" if !value.is_empty() => String::from("length(id) > 0 AND id = ?1"),
         _ => format!("{column} = ?1"),
     }
+}
+
+/// Ranks a comparison of `column` with `value`. The lower the rank, the more its index helps.
+fn selectivity_rank(column: &str, value: &Value) -> u8 {
+    if !value.is_empty() {
+        return 0;
+    }
+
+    // Empty values match many keys, so they go last. Among them the label goes first, because its
+    // index includes empty values, unlike the ID and modulus indexes.
+    if column == "label" { 1 } else { 2 }
 }
 
 /// A condition that matches the keys that are shared with `user`.
@@ -242,7 +249,10 @@ impl View<'_> {
         let mut keys = Vec::new();
         for row in self.select("handle, class, label", &filter.into(), Take::Newest(most))? {
             let mut columns = row.into_columns();
-            keys.push((columns.read()?, columns.read()?, columns.read()?));
+            let handle = columns.read()?;
+            let class = columns.read()?;
+            let label = columns.read()?;
+            keys.push((handle, class, label));
         }
         Ok(keys)
     }
@@ -333,11 +343,11 @@ fn postgres_keys_of_group(take: Take) -> String {
     let take = if matches!(take, Take::Unordered) { Take::All } else { take };
     let order = take.clauses(["key_type", "serial"]);
 
-    let stored = sharing_digest("shared_with");
-    let wanted = sharing_digest("g_shared_with");
+    let key_sharing = sharing_digest("shared_with");
+    let group_sharing = sharing_digest("g_shared_with");
     format!(
         "LATERAL (SELECT * FROM keys
-             WHERE owner = g_owner AND class = g_class AND {stored} = {wanted}
+             WHERE owner = g_owner AND class = g_class AND {key_sharing} = {group_sharing}
                  AND key_type BETWEEN g_key_type AND g_key_type {order}) AS keys"
     )
 }

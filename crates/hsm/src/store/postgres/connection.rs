@@ -77,7 +77,7 @@ pub struct PgConnection {
     tls: Tls,
     begin: Statement,
     response_timeout: Duration,
-    open: Option<Socket>,
+    socket: Option<Socket>,
     display_url: String,
 }
 
@@ -102,24 +102,12 @@ impl PgConnection {
             }
         }
 
-        // Use `SET LOCAL`, because a pooler may give the connection to another client after the
-        // transaction.
-        let begin = format!(
-            "BEGIN ISOLATION LEVEL READ COMMITTED;
-             SET LOCAL search_path = \"{}\";
-             SET LOCAL statement_timeout = 0;
-             SET LOCAL lock_timeout = {};
-             SET LOCAL idle_in_transaction_session_timeout = {}",
-            url.schema(),
-            lock_timeout.as_millis().max(1),
-            IDLE_TIMEOUT.as_millis(),
-        );
         Ok(Self {
             hosts,
             tls: Tls::new(&url.tls).map_err(failed)?,
-            begin: Statement::new(&begin, &[]),
+            begin: begin_statement(&url.schema(), lock_timeout),
             response_timeout: lock_timeout + RESPONSE_TIMEOUT,
-            open: None,
+            socket: None,
             display_url: url.to_string(),
         })
     }
@@ -132,7 +120,7 @@ impl PgConnection {
 
     /// Whether a connection has been established and is still open.
     pub fn is_open(&self) -> bool {
-        self.open.as_ref().is_some_and(|open| !open.client.is_closed())
+        self.socket.as_ref().is_some_and(|open| !open.client.is_closed())
     }
 
     /// Returns the SQL that begins a transaction and sets its schema and timeouts.
@@ -159,7 +147,8 @@ impl PgConnection {
             return vec![Err(failure)];
         }
 
-        let Some(Socket { client, runtime, process, .. }) = &self.open else { return Vec::new() };
+        // The connection is open by now, but a forked child must not use its parent's socket.
+        let Some(Socket { client, runtime, process, .. }) = &self.socket else { return Vec::new() };
         if *process != forks::process() {
             let reason = String::from("this process has inherited the connection");
             return vec![Err(PgError::Fatal(Error::Unreachable(reason)))];
@@ -170,28 +159,29 @@ impl PgConnection {
         let results = match forks::waiting(|| runtime.block_on(exchange)) {
             Ok(responses) => responses
                 .into_iter()
-                .map(|response| response.map_err(|error| self.failure(&error)))
+                .map(|response| response.map_err(|error| self.classify_error(&error)))
                 .collect(),
             Err(_timeout) => vec![Err(PgError::Lost(String::from("the database doesn't answer")))],
         };
 
+        // Drop a broken connection, so that the next call reconnects.
         if results.iter().any(|result| matches!(result, Err(PgError::Lost(_)))) {
-            self.open = None;
+            self.socket = None;
         }
         results
     }
 
     /// Tries each host in turn until one accepts the login.
     fn connect(&mut self) -> Result<(), PgError> {
-        self.open = None;
+        self.socket = None;
         let runtime = Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| PgError::Lost(error.to_string()))?;
 
         let mut reasons = Vec::new();
-        let mut attempts: VecDeque<_> =
+        let mut untried_configs: VecDeque<_> =
             in_connection_order(&self.hosts).into_iter().cloned().collect();
 
-        while let Some(config) = attempts.pop_front() {
+        while let Some(config) = untried_configs.pop_front() {
             let connecting =
                 with_connect_timeout(&config, config.connect(self.tls.connector.clone()));
             let reason = match forks::waiting(|| runtime.block_on(connecting)) {
@@ -200,12 +190,13 @@ impl PgConnection {
                     // detects a closed connection.
                     let driver = runtime.spawn(async { drop(connection.await) });
                     let process = forks::process();
-                    self.open = Some(Socket { client, driver, runtime, process });
+                    self.socket = Some(Socket { client, driver, runtime, process });
                     return Ok(());
                 }
                 Ok(Err(error)) => {
+                    // With `sslmode=prefer`, try this host without TLS before the next one.
                     if let Some(unencrypted) = tls::fallback(&config, &error) {
-                        attempts.push_front(unencrypted);
+                        untried_configs.push_front(unencrypted);
                     }
                     describe(&error) + &self.tls.advice(&error)
                 }
@@ -221,7 +212,7 @@ impl PgConnection {
     }
 
     /// Classifies an error by its SQLSTATE code. An error without one didn't come from the server.
-    fn failure(&self, error: &tokio_postgres::Error) -> PgError {
+    fn classify_error(&self, error: &tokio_postgres::Error) -> PgError {
         let Some(state) = error.code() else { return PgError::Lost(describe(error)) };
         if is_disconnect(state.code()) {
             return PgError::Lost(describe(error));
@@ -273,14 +264,14 @@ fn is_disconnect(code: &str) -> bool {
 impl Drop for PgConnection {
     /// Closes the connection properly, so that the server doesn't log an error.
     fn drop(&mut self) {
-        let Some(open) = self.open.take() else { return };
-        if open.process != forks::process() {
+        let Some(socket) = self.socket.take() else { return };
+        if socket.process != forks::process() {
             // The parent process still uses the socket, so don't close it.
-            std::mem::forget(open);
+            std::mem::forget(socket);
             return;
         }
 
-        let Socket { client, driver, runtime, .. } = open;
+        let Socket { client, driver, runtime, .. } = socket;
         drop(client);
         let closed = async { timeout(CLOSE_TIMEOUT, driver).await };
 
@@ -330,6 +321,7 @@ fn to_typed_parameter(value: &Value) -> (&(dyn ToSql + Sync), Type) {
     }
 }
 
+/// Converts a PostgreSQL row to backend-neutral values, and restores escaped NULs in text.
 fn convert_row(row: &tokio_postgres::Row) -> Result<Row, tokio_postgres::Error> {
     let mut values = Vec::new();
     for (index, column) in row.columns().iter().enumerate() {
@@ -345,6 +337,24 @@ fn convert_row(row: &tokio_postgres::Row) -> Result<Row, tokio_postgres::Error> 
         values.push(value.unwrap_or(Value::Null));
     }
     Ok(Row(values))
+}
+
+/// The statement that begins a transaction in `schema`, and sets its timeouts.
+fn begin_statement(schema: &str, lock_timeout: Duration) -> Statement {
+    // To PostgreSQL, a timeout of 0 means no limit.
+    let lock_millis = lock_timeout.as_millis().max(1);
+    let idle_millis = IDLE_TIMEOUT.as_millis();
+
+    // Use `SET LOCAL`, because a pooler may give the connection to another client after the
+    // transaction.
+    let sql = format!(
+        "BEGIN ISOLATION LEVEL READ COMMITTED;
+         SET LOCAL search_path = \"{schema}\";
+         SET LOCAL statement_timeout = 0;
+         SET LOCAL lock_timeout = {lock_millis};
+         SET LOCAL idle_in_transaction_session_timeout = {idle_millis}"
+    );
+    Statement::new(&sql, &[])
 }
 
 #[cfg(test)]

@@ -32,8 +32,9 @@ pub fn prepare(connection: &mut PgConnection, lock_timeout: Duration) -> bool {
         return false;
     }
 
+    // Wait at least 1 ms, because 0 means no limit to PostgreSQL.
     let timeout = lock_timeout.min(AUTOCOMMIT_TIMEOUT).as_millis().max(1);
-    if connection.transact(&[Statement::new(&add(timeout), &[])]).is_ok() {
+    if connection.transact(&[Statement::new(&creation_sql(timeout), &[])]).is_ok() {
         return true;
     }
 
@@ -72,7 +73,7 @@ fn query_access(connection: &mut PgConnection) -> Option<Access> {
 ///
 /// The trigger runs with its owner's privileges, so other roles can write to `keys` without having
 /// access to `key_groups`. It looks that table up next to `keys`, because a schema can be renamed.
-fn add(timeout: u128) -> String {
+fn creation_sql(timeout: u128) -> String {
     format!(
         "SET LOCAL lock_timeout = {timeout};
          {lock};

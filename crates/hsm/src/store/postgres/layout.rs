@@ -70,23 +70,28 @@ pub fn read_identity(row: Option<Row>) -> Result<String, PgError> {
     Ok(identity)
 }
 
-/// Returns the cluster's ID. If the cluster doesn't exist, creates its tables with `new` as the ID.
-pub fn prepare(connection: &mut PgConnection, url: &Url, new: &str) -> Result<String, PgError> {
-    let mut failure = None;
+/// Returns the cluster's ID. If the cluster doesn't exist, creates its tables with `new_identity`
+/// as the ID.
+pub fn prepare(
+    connection: &mut PgConnection,
+    url: &Url,
+    new_identity: &str,
+) -> Result<String, PgError> {
+    let mut last_failure = None;
     for _ in 0..ATTEMPTS {
-        if let Some(identity) = identity(connection, url)? {
-            return Ok(identity);
+        if let Some(existing_identity) = identity(connection, url)? {
+            return Ok(existing_identity);
         }
 
         // This fails if another client creates the tables concurrently. The next attempt finds
         // them.
-        match create(connection, &url.schema(), new) {
-            Ok(()) => return Ok(new.to_owned()),
+        match create(connection, &url.schema(), new_identity) {
+            Ok(()) => return Ok(new_identity.to_owned()),
             Err(PgError::Lost(reason)) => return Err(PgError::Lost(reason)),
-            Err(other) => failure = Some(other),
+            Err(other) => last_failure = Some(other),
         }
     }
-    Err(failure.unwrap_or(PgError::RolledBack))
+    Err(last_failure.unwrap_or(PgError::RolledBack))
 }
 
 /// Creates the tables of a new cluster in `schema`, in one transaction.

@@ -63,17 +63,8 @@ impl Endpoint {
         getrandom::fill(&mut random_bytes).map_err(|error| Error::Database(error.to_string()))?;
         let writer_id = base16ct::lower::encode_string(&random_bytes);
 
-        let identity = match &self.identity {
-            // A new cluster takes the random writer ID as its own ID.
-            None => layout::prepare(&mut connection, &self.url, &writer_id).map_err(store_error)?,
-            Some(expected) => {
-                let actual = layout::identity(&mut connection, &self.url).map_err(store_error)?;
-                if actual.as_ref() != Some(expected) {
-                    return Err(Error::Deleted(self.url.to_string()));
-                }
-                expected.clone()
-            }
-        };
+        // A new cluster takes the random writer ID as its own ID.
+        let identity = self.identify_cluster(&mut connection, &writer_id)?;
 
         let has_indexes = indexes::prepare(&mut connection, self.lock_timeout);
         if has_indexes {
@@ -91,6 +82,24 @@ impl Endpoint {
             transaction: RefCell::default(),
             prefetched: RefCell::default(),
         })
+    }
+
+    /// Returns the cluster's ID. If this endpoint is pinned to a cluster, that one must still
+    /// exist. Otherwise, a missing cluster is created with `new_identity`.
+    fn identify_cluster(
+        &self,
+        connection: &mut PgConnection,
+        new_identity: &str,
+    ) -> Result<String, Error> {
+        let Some(expected) = &self.identity else {
+            return layout::prepare(connection, &self.url, new_identity).map_err(store_error);
+        };
+
+        let actual = layout::identity(connection, &self.url).map_err(store_error)?;
+        if actual.as_ref() != Some(expected) {
+            return Err(Error::Deleted(self.url.to_string()));
+        }
+        Ok(expected.clone())
     }
 
     /// Counts the cluster's users and keys. Returns `None` if the cluster doesn't exist.
@@ -153,18 +162,19 @@ impl Postgres {
     /// Retries `attempt` after a lost connection or a rollback, until the lock timeout expires. The
     /// first reconnect is immediate, because the server may simply have closed an idle connection.
     fn retry<T>(&self, mut attempt: impl FnMut() -> Result<T, PgError>) -> Result<T, Error> {
-        let begin = Instant::now();
+        let start_time = Instant::now();
         let mut is_first_loss = true;
         loop {
             match attempt() {
                 Ok(value) => return Ok(value),
                 Err(PgError::Lost(_)) if is_first_loss => is_first_loss = false,
                 Err(PgError::Lost(_) | PgError::RolledBack)
-                    if begin.elapsed() < self.endpoint.lock_timeout =>
+                    if start_time.elapsed() < self.endpoint.lock_timeout =>
                 {
                     std::thread::sleep(RETRY_INTERVAL);
                 }
                 Err(failure) => {
+                    // After a conflict, `Store::transact` reruns the whole transaction.
                     self.has_conflict.set(matches!(failure, PgError::Conflict));
                     return Err(store_error(failure));
                 }
@@ -181,6 +191,7 @@ impl Postgres {
         for statement in queries {
             transaction.steps.push(Queued { statement, result: None, is_query: true });
         }
+        // Send the steps without committing. This fills in their results.
         self.retry(|| self.flush(transaction, &[]))?;
 
         let mut results = Vec::new();
@@ -215,16 +226,19 @@ impl Postgres {
             return Ok(());
         }
 
-        let outcome = self.flush(transaction, &self.end());
+        let outcome = self.flush(transaction, &self.commit_statements());
+        // If the connection broke, the server may or may not have committed.
         transaction.is_in_doubt = matches!(outcome, Err(PgError::Lost(_)));
         outcome
     }
 }
 
 impl Backend for Postgres {
+    /// Returns the rows of a query, without a round trip if they were prefetched.
     fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error> {
         let query = Statement::new(sql, values);
         let mut prefetched = self.prefetched.borrow_mut();
+        // While prefetches are being collected, only queue the query. The caller ignores the rows.
         if prefetched.is_collecting {
             prefetched.pending.push(query);
             return Ok(Vec::new());
@@ -243,6 +257,7 @@ impl Backend for Postgres {
         Ok(rows)
     }
 
+    /// Runs `queries` on one snapshot of the database, and returns the rows of each.
     fn query_together(&self, queries: &[String]) -> Result<Vec<Vec<Row>>, Error> {
         let mut statements = vec![
             Statement::new("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ", &[]),
@@ -260,7 +275,9 @@ impl Backend for Postgres {
         })
     }
 
+    /// Queues a write in the current transaction. The queue is sent early if it is full.
     fn execute(&self, sql: &str, values: &[Value]) -> Result<(), Error> {
+        // The write may make the prefetched rows stale.
         self.prefetched.replace(Prefetch::default());
         let statement = Statement::new(sql, values);
         let step = Queued { statement, result: None, is_query: false };
@@ -275,7 +292,9 @@ impl Backend for Postgres {
         self.retry(|| self.flush(transaction, &[]))
     }
 
+    /// Runs one write in its own transaction, without retrying or waiting for it to reach the disk.
     fn execute_autocommit(&self, sql: &str, values: &[Value]) -> Result<(), Error> {
+        // Wait at least 1 ms, because 0 means no limit to PostgreSQL.
         let timeout = self.endpoint.lock_timeout.min(AUTOCOMMIT_TIMEOUT).as_millis().max(1);
         let settings =
             format!("SET LOCAL synchronous_commit = off; SET LOCAL lock_timeout = {timeout}");

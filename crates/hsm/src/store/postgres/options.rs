@@ -95,6 +95,7 @@ pub fn resolve<'a>(name: &'a str, value: &'a str) -> Option<(&'a str, &'a str)> 
         || UNSUPPORTED.iter().any(|(option, _)| *option == name)
         || MORE_OPTIONS.contains(&name);
     match (name, value) {
+        // These are the JDBC and legacy libpq forms of `sslmode`.
         ("ssl", "true") | ("requiressl", "1") => Some(("sslmode", "require")),
         ("requiressl", "0") => Some(("sslmode", "prefer")),
         ("client_encoding", _) if is_utf8(value) => Some((name, "UTF8")),

@@ -42,6 +42,7 @@ fn accepted_field_values(config: &Config) -> [Vec<String>; 4] {
         Some(Host::Tcp(host)) => vec![host.clone()],
         Some(Host::Unix(path)) => {
             let mut names = Vec::new();
+            // As in libpq, `localhost` also matches a socket in a default directory.
             if SOCKET_DIRECTORIES.iter().any(|directory| path == Path::new(directory)) {
                 names.push(String::from("localhost"));
             }

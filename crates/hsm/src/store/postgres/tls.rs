@@ -34,7 +34,7 @@ impl Tls {
     /// Loads the certificate and key files given in `options`, or the defaults in `~/.postgresql`.
     pub fn new(options: &TlsOptions) -> Result<Self, String> {
         let is_encrypted = options.mode != TlsMode::Disable;
-        let root_file = if is_encrypted { root_file(options)? } else { None };
+        let root_file = if is_encrypted { find_root_file(options)? } else { None };
         let roots = match &root_file {
             Some(file) => Some(read_certificates(file)?),
             None => None,
@@ -42,10 +42,11 @@ impl Tls {
 
         let provider = Arc::new(aws_lc_rs::default_provider());
         let sends_certificate = is_encrypted && options.sends_certificate;
-        let identity = if sends_certificate { identity(options, &provider)? } else { None };
+        let client_certificate =
+            if sends_certificate { load_client_certificate(options, &provider)? } else { None };
 
         let builder = configure_verification(options, provider, roots)?;
-        let mut config = match identity {
+        let mut config = match client_certificate {
             Some(key) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key))),
             None => builder.with_no_client_auth(),
         };
@@ -101,14 +102,15 @@ fn configure_verification(
         .map_err(|error| error.to_string())?;
 
     if options.mode != TlsMode::VerifyFull {
+        // The weaker modes ignore the host name, and check the chain only if there are roots.
         let verifier = Arc::new(AnyName { provider, roots });
         return Ok(builder.dangerous().with_custom_certificate_verifier(verifier));
     }
 
     let mut store = RootCertStore::empty();
     let Some(roots) = roots else {
-        // Skip system certificates that can't be read. That is safe, because trusting fewer roots
-        // can't let a bad certificate through.
+        // Without a root file, trust the system's certificates. Skip those that can't be read. That
+        // is safe, because trusting fewer roots can't let a bad certificate through.
         store.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         return Ok(builder.with_root_certificates(store));
     };
@@ -119,6 +121,7 @@ fn configure_verification(
         return Ok(builder.with_root_certificates(store));
     }
 
+    // Unlike the standard verifier, this also accepts a server certificate that is itself a root.
     let verifier = Arc::new(SameName::new(provider, roots, store)?);
     Ok(builder.dangerous().with_custom_certificate_verifier(verifier))
 }
@@ -148,7 +151,7 @@ fn default_file(name: &str) -> Option<PathBuf> {
 }
 
 /// Locates the root certificate file. If there is one, every TLS handshake verifies the server.
-fn root_file(options: &TlsOptions) -> Result<Option<PathBuf>, String> {
+fn find_root_file(options: &TlsOptions) -> Result<Option<PathBuf>, String> {
     let file = match &options.roots {
         Roots::Default => default_file("root.crt"),
         Roots::System => None,
@@ -161,6 +164,7 @@ fn root_file(options: &TlsOptions) -> Result<Option<PathBuf>, String> {
         return Err(String::from("sslmode=verify-ca needs sslrootcert, or ~/.postgresql/root.crt"));
     }
 
+    // Ignoring a revocation list could let a revoked certificate through.
     let verifies_server = file.is_some() || options.mode == TlsMode::VerifyFull;
     if verifies_server && let Some(list) = default_file("root.crl") {
         return Err(format!(
@@ -173,7 +177,7 @@ fn root_file(options: &TlsOptions) -> Result<Option<PathBuf>, String> {
 
 /// Loads the client certificate and its private key. Returns `None` if there is no client
 /// certificate.
-fn identity(
+fn load_client_certificate(
     options: &TlsOptions,
     provider: &CryptoProvider,
 ) -> Result<Option<CertifiedKey>, String> {

@@ -60,25 +60,14 @@ impl TlsOptions {
             Some(file) => Roots::File(file.into()),
         };
 
-        let mode = match options.remove("sslmode").as_deref() {
-            None if roots == Roots::System => TlsMode::VerifyFull,
-            Some("disable") => TlsMode::Disable,
-            None | Some("allow" | "prefer") => TlsMode::Prefer,
-            Some("require") => TlsMode::Require,
-            Some("verify-ca") => TlsMode::VerifyCa,
-            Some("verify-full") => TlsMode::VerifyFull,
-            Some(_) => {
-                let modes = "disable, allow, prefer, require, verify-ca or verify-full";
-                return Err(format!("{} must be {modes}", name_of("sslmode")));
-            }
-        };
+        let requested_mode = take_mode(options, &roots)?;
 
         // Anyone can get a certificate from a public CA, so the host name must be checked, too.
-        if roots == Roots::System && mode != TlsMode::VerifyFull {
+        if roots == Roots::System && requested_mode != TlsMode::VerifyFull {
             return Err(String::from("sslrootcert=system needs sslmode=verify-full"));
         }
 
-        let mode = if has_tcp_host { mode } else { TlsMode::Disable };
+        let mode = if has_tcp_host { requested_mode } else { TlsMode::Disable };
         // `prefer` could fall back to an unencrypted connection, bypassing `sslrootcert`.
         if roots != Roots::Default && mode == TlsMode::Prefer {
             return Err(format!(
@@ -91,19 +80,46 @@ impl TlsOptions {
             mode,
             roots,
             versions: take_versions(options)?,
-            sends_name: take_switch(options, "sslsni", ["0", "1"])?,
-            sends_certificate: take_switch(options, "sslcertmode", ["disable", "allow"])?,
+            sends_name: take_switch(options, "sslsni", Switch { off: "0", on: "1" })?,
+            sends_certificate: take_switch(
+                options,
+                "sslcertmode",
+                Switch { off: "disable", on: "allow" },
+            )?,
             certificate: options.remove("sslcert").map(PathBuf::from),
             key: options.remove("sslkey").map(PathBuf::from),
         })
     }
 }
 
+/// Removes `sslmode` from `options` and parses it. Its default depends on `roots`.
+fn take_mode(options: &mut ConnectionOptions, roots: &Roots) -> Result<TlsMode, String> {
+    match options.remove("sslmode").as_deref() {
+        None if *roots == Roots::System => Ok(TlsMode::VerifyFull),
+        None | Some("allow" | "prefer") => Ok(TlsMode::Prefer),
+        Some("disable") => Ok(TlsMode::Disable),
+        Some("require") => Ok(TlsMode::Require),
+        Some("verify-ca") => Ok(TlsMode::VerifyCa),
+        Some("verify-full") => Ok(TlsMode::VerifyFull),
+        Some(_) => {
+            let modes = "disable, allow, prefer, require, verify-ca or verify-full";
+            Err(format!("{} must be {modes}", name_of("sslmode")))
+        }
+    }
+}
+
+/// How a boolean option spells its two values.
+#[derive(Clone, Copy)]
+struct Switch {
+    off: &'static str,
+    on: &'static str,
+}
+
 /// Removes a boolean option from `options` and returns its value, which defaults to true.
 fn take_switch(
     options: &mut ConnectionOptions,
     option: &str,
-    [off, on]: [&str; 2],
+    Switch { off, on }: Switch,
 ) -> Result<bool, String> {
     match options.remove(option) {
         None => Ok(true),
@@ -120,10 +136,11 @@ fn take_versions(
 ) -> Result<Vec<&'static SupportedProtocolVersion>, String> {
     const MIN: &str = "ssl_min_protocol_version";
     const MAX: &str = "ssl_max_protocol_version";
-    let oldest = take_version(options, MIN, "TLSv1.2")?;
-    let newest = take_version(options, MAX, "TLSv1.3")?;
+    let oldest_index = take_version(options, MIN, "TLSv1.2")?;
+    let newest_index = take_version(options, MAX, "TLSv1.3")?;
 
-    let range = VERSIONS.get(oldest..=newest).unwrap_or_default();
+    // A reversed range is empty. Versions that rustls doesn't implement are left out.
+    let range = VERSIONS.get(oldest_index..=newest_index).unwrap_or_default();
     let versions: Vec<_> = range.iter().filter_map(|(_name, version)| *version).collect();
 
     if versions.is_empty() {

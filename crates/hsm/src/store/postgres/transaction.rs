@@ -39,17 +39,17 @@ impl Responses {
 }
 
 impl Transaction {
-    /// The statements that the server hasn't executed yet, followed by `end`.
-    fn unsent_statements(&self, end: &[Statement]) -> Vec<Statement> {
+    /// The statements that the server hasn't executed yet, followed by `commit_statements`.
+    fn unsent_statements(&self, commit_statements: &[Statement]) -> Vec<Statement> {
         let steps = self.steps[self.executed..].iter().map(|step| &step.statement);
-        steps.chain(end).cloned().collect()
+        steps.chain(commit_statements).cloned().collect()
     }
 
     /// Checks the responses to [`Transaction::unsent_statements`], and keeps the queries' results.
     fn record_responses(
         &mut self,
         mut responses: Responses,
-        end: &[Statement],
+        commit_statements: &[Statement],
     ) -> Result<(), PgError> {
         for step in &mut self.steps[self.executed..] {
             let rows = responses.read()?;
@@ -65,24 +65,25 @@ impl Transaction {
             }
         }
 
-        for _statement in end {
+        // These return no rows, but may have failed.
+        for _statement in commit_statements {
             responses.read()?;
         }
 
         self.executed = self.steps.len();
-        self.is_open = end.is_empty();
+        self.is_open = commit_statements.is_empty();
         Ok(())
     }
 }
 
 impl Postgres {
-    /// Sends the queued statements that the server hasn't executed yet, followed by `end` (the
-    /// statements that commit, if any). If the transaction isn't open on the server, begins it and
+    /// Sends the queued statements that the server hasn't executed yet, followed by
+    /// `commit_statements`, if any. If the transaction isn't open on the server, begins it and
     /// sends its statements from the start.
     pub(super) fn flush(
         &self,
         transaction: &mut Transaction,
-        end: &[Statement],
+        commit_statements: &[Statement],
     ) -> Result<(), PgError> {
         // The transaction counts as closed until the server has confirmed every statement.
         let was_open = transaction.is_open;
@@ -94,12 +95,12 @@ impl Postgres {
         }
 
         let outcome = if was_open {
-            let responses = self.send(&transaction.unsent_statements(end));
-            transaction.record_responses(responses, end)
+            let responses = self.send(&transaction.unsent_statements(commit_statements));
+            transaction.record_responses(responses, commit_statements)
         } else if transaction.is_in_doubt {
-            self.resolve_doubt(transaction, end)
+            self.resolve_doubt(transaction, commit_statements)
         } else {
-            self.send_from_start(transaction, end)
+            self.send_from_start(transaction, commit_statements)
         };
 
         if outcome.is_err() {
@@ -112,15 +113,15 @@ impl Postgres {
     fn send_from_start(
         &self,
         transaction: &mut Transaction,
-        end: &[Statement],
+        commit_statements: &[Statement],
     ) -> Result<(), PgError> {
         transaction.executed = 0;
         let mut statements = self.opening();
-        statements.extend(transaction.unsent_statements(end));
+        statements.extend(transaction.unsent_statements(commit_statements));
 
         let mut responses = self.send(&statements);
         transaction.is_committed = self.read_opening(&mut responses)?;
-        transaction.record_responses(responses, end)
+        transaction.record_responses(responses, commit_statements)
     }
 
     /// Finds out whether a transaction committed although the response to `COMMIT` was lost. Its
@@ -128,7 +129,7 @@ impl Postgres {
     fn resolve_doubt(
         &self,
         transaction: &mut Transaction,
-        end: &[Statement],
+        commit_statements: &[Statement],
     ) -> Result<(), PgError> {
         transaction.executed = 0;
         let mut responses = self.send(&self.opening());
@@ -142,7 +143,7 @@ impl Postgres {
         }
 
         transaction.is_open = true;
-        self.flush(transaction, end)
+        self.flush(transaction, commit_statements)
     }
 
     /// The statements that begin a transaction, take the write lock, and look up the number of the
@@ -189,18 +190,18 @@ impl Postgres {
 
     /// The statements that commit a transaction. They record its sequence number in `writers`, so
     /// that if the response is lost, we can still tell whether it committed.
-    pub(super) fn end(&self) -> Vec<Statement> {
-        let record = "INSERT INTO writers (id, changes) VALUES (?1, ?2)
+    pub(super) fn commit_statements(&self) -> Vec<Statement> {
+        let record_commit = "INSERT INTO writers (id, changes) VALUES (?1, ?2)
                       ON CONFLICT (id) DO UPDATE SET changes = excluded.changes, at = now()";
         let values = [self.writer_id.as_str().into(), self.transaction_number.get().into()];
-        let mut end = vec![Statement::new(record, &values)];
+        let mut statements = vec![Statement::new(record_commit, &values)];
 
         // Once per connection, remove the rows that other connections have left behind.
         if self.transaction_number.get() == 1 {
             let clean_up = "DELETE FROM writers WHERE at < now() - INTERVAL '1 day'";
-            end.push(Statement::new(clean_up, &[]));
+            statements.push(Statement::new(clean_up, &[]));
         }
-        end.push(Statement::new("COMMIT", &[]));
-        end
+        statements.push(Statement::new("COMMIT", &[]));
+        statements
     }
 }

@@ -50,6 +50,8 @@ impl Url {
         Self::complete(options_of(text)?, |name| std::env::var(name).ok())
     }
 
+    /// Builds the connection settings from a URL's `options`. `variable` looks up the environment
+    /// variables that supply missing ones.
     fn complete(
         mut options: ConnectionOptions,
         variable: impl Fn(&str) -> Option<String>,
@@ -59,24 +61,18 @@ impl Url {
         check_name(&cluster).map_err(|reason| format!("the URL's cluster {reason}"))?;
         let password_file = options.remove("passfile").map(PathBuf::from);
 
-        if let Some(servers) = options.get_mut("target_session_attrs") {
-            match servers.as_str() {
-                // tokio-postgres doesn't know this value.
-                "primary" => *servers = String::from("read-write"),
-                "any" | "read-write" | "read-only" => {}
-                _ => {
-                    let reason = "target_session_attrs is any, primary or read-write here: kmu \
-                                  must write to the server";
-                    return Err(String::from(reason));
-                }
-            }
-        }
+        normalize_target_session(&mut options)?;
 
-        let names = options.get("host").or(options.get("hostaddr")).cloned();
-        let names = names.ok_or("the URL names no host, and PGHOST is not set")?;
-        let has_tcp_host = !names.split(',').all(is_socket);
+        let host_names = options.get("host").or(options.get("hostaddr")).cloned();
+        let host_names = host_names.ok_or("the URL names no host, and PGHOST is not set")?;
+        let has_tcp_host = !host_names.split(',').all(is_socket);
         let tls = TlsOptions::take(&mut options, has_tcp_host)?;
-        Ok(Self { hosts: hosts(&names, options, tls.mode)?, cluster, tls, password_file })
+        Ok(Self {
+            hosts: host_configs(&host_names, options, tls.mode)?,
+            cluster,
+            tls,
+            password_file,
+        })
     }
 
     /// The URL of another cluster in the same database.
@@ -91,7 +87,7 @@ impl Url {
 }
 
 /// Builds a `Config` for each host in the comma-separated list `names`.
-fn hosts(
+fn host_configs(
     names: &str,
     mut options: ConnectionOptions,
     mode: TlsMode,
@@ -99,19 +95,25 @@ fn hosts(
     let password = options.remove("password").map(Zeroizing::new);
     let addresses = options.remove("hostaddr");
     let ports = options.remove("port").unwrap_or_default();
-    let count = names.split(',').count();
+    let host_count = names.split(',').count();
 
     let mut configs = Vec::new();
     for (index, name) in names.split(',').enumerate() {
+        // Overwrite the previous host's values. All other options are the same for every host.
         options.insert(String::from("host"), name.to_owned());
-        options.insert(String::from("port"), part("port", &ports, index, count)?.to_owned());
+        options.insert(
+            String::from("port"),
+            value_for_host("port", &ports, index, host_count)?.to_owned(),
+        );
         if let Some(addresses) = &addresses {
-            let address = part("hostaddr", addresses, index, count)?;
+            let address = value_for_host("hostaddr", addresses, index, host_count)?;
             options.insert(String::from("hostaddr"), address.to_owned());
         }
 
-        let text: String = options.iter().map(|(option, value)| quoted(option, value)).collect();
-        let mut config: Config = text.parse().map_err(|error| super::describe(&error))?;
+        let connection_string: String =
+            options.iter().map(|(option, value)| quoted(option, value)).collect();
+        let mut config: Config =
+            connection_string.parse().map_err(|error| super::describe(&error))?;
         if let Some(password) = &password {
             config.password(password.as_bytes());
         }
@@ -120,6 +122,22 @@ fn hosts(
         configs.push(config);
     }
     Ok(configs)
+}
+
+/// Validates `target_session_attrs`, and translates it for tokio-postgres.
+fn normalize_target_session(options: &mut ConnectionOptions) -> Result<(), String> {
+    let Some(target) = options.get_mut("target_session_attrs") else { return Ok(()) };
+    match target.as_str() {
+        // tokio-postgres doesn't know this value.
+        "primary" => *target = String::from("read-write"),
+        "any" | "read-write" | "read-only" => {}
+        _ => {
+            let reason = "target_session_attrs is any, primary or read-write here: kmu must write \
+                          to the server";
+            return Err(String::from(reason));
+        }
+    }
+    Ok(())
 }
 
 /// Whether tokio-postgres should use TLS for `host`. The certificate is verified separately.
@@ -176,6 +194,8 @@ struct UrlParts<'a> {
 }
 
 impl<'a> UrlParts<'a> {
+    /// Splits `postgresql://user:password@hosts/database?query` into its parts, without decoding
+    /// them.
     fn split(url: &'a str) -> Result<Self, String> {
         let rest = SCHEMES.iter().find_map(|scheme| url.strip_prefix(scheme)).ok_or(FORM)?;
 
@@ -193,6 +213,7 @@ impl<'a> UrlParts<'a> {
         let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
         let (endpoint, query) = rest.split_once('?').unwrap_or((rest, ""));
         let (hosts, database) = endpoint.split_once('/').unwrap_or((endpoint, ""));
+        // An unescaped `/` in the credentials makes the rest of them look like the database name.
         if database.contains('@') {
             return Err(String::from("write a / in the user name or the password as %2F"));
         }
@@ -252,13 +273,18 @@ fn host_and_port(text: &str) -> (&str, &str) {
     }
 }
 
-/// Picks the value for host number `at` from a comma-separated list. A single value applies to all
-/// hosts.
-fn part<'a>(option: &str, list: &'a str, at: usize, hosts: usize) -> Result<&'a str, String> {
+/// Picks the value for host number `host_index` from a comma-separated list. A single value applies
+/// to all hosts.
+fn value_for_host<'a>(
+    option: &str,
+    list: &'a str,
+    host_index: usize,
+    hosts: usize,
+) -> Result<&'a str, String> {
     let parts: Vec<_> = list.split(',').collect();
     match parts.as_slice() {
         [only] => Ok(only),
-        parts if parts.len() == hosts => Ok(parts[at]),
+        parts if parts.len() == hosts => Ok(parts[host_index]),
         parts => {
             let count = parts.len();
             Err(format!("{option} has {count} values, which isn't the number of hosts, {hosts}"))

@@ -37,7 +37,7 @@ impl AnyName {
         now: UnixTime,
     ) -> Result<(), rustls::Error> {
         let valid_roots: Vec<_> =
-            roots.iter().filter(|root| current_version(root, now).is_some()).cloned().collect();
+            roots.iter().filter(|root| is_valid_at(root, now)).cloned().collect();
 
         // Handle two kinds of certificate here, because webpki rejects them: a trusted self-signed
         // CA certificate, and an X.509 v1 certificate. The PostgreSQL manual's examples create
@@ -45,7 +45,7 @@ impl AnyName {
         if valid_roots.iter().any(|root| root == certificate) {
             return Ok(());
         }
-        if current_version(certificate, now) == Some(Version::V1) {
+        if version_if_valid(certificate, now) == Some(Version::V1) {
             if valid_roots.iter().any(|root| chains_to(root, certificate, intermediates, now)) {
                 return Ok(());
             }
@@ -67,10 +67,8 @@ impl AnyName {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        let parsed = Certificate::from_der(certificate).map_err(|error| other(&error))?;
-        let key_info = parsed.tbs_certificate().subject_public_key_info();
-        let der = SubjectPublicKeyInfoDer::from(key_info.to_der().map_err(|error| other(&error))?);
-        let key = RawPublicKeyEntity::try_from(&der).map_err(|error| other(&error))?;
+        let der = public_key_info(certificate).map_err(|error| tls_error(&error))?;
+        let key = RawPublicKeyEntity::try_from(&der).map_err(|error| tls_error(&error))?;
 
         // One TLS signature scheme can stand for several algorithms.
         for (scheme, algorithms) in self.provider.signature_verification_algorithms.mapping {
@@ -84,7 +82,7 @@ impl AnyName {
                 }
             }
         }
-        Err(other(&"the server doesn't have the key of its certificate"))
+        Err(tls_error(&"the server doesn't have the key of its certificate"))
     }
 }
 
@@ -102,12 +100,18 @@ fn chains_to(
         chain.extend(intermediates[..count].iter().rev().map(CertificateDer::as_ref));
         chain.push(certificate);
 
-        chain.iter().all(|link| current_version(link, now).is_some()) && is_chain(&chain)
+        chain.iter().all(|link| is_valid_at(link, now)) && is_chain(&chain)
     })
 }
 
+fn public_key_info(certificate: &[u8]) -> der::Result<SubjectPublicKeyInfoDer<'static>> {
+    let parsed = Certificate::from_der(certificate)?;
+    let key_info = parsed.tbs_certificate().subject_public_key_info();
+    Ok(SubjectPublicKeyInfoDer::from(key_info.to_der()?))
+}
+
 /// Returns the certificate's X.509 version, or `None` if it is malformed or not valid at `now`.
-fn current_version(certificate: &[u8], now: UnixTime) -> Option<Version> {
+fn version_if_valid(certificate: &[u8], now: UnixTime) -> Option<Version> {
     let certificate = Certificate::from_der(certificate).ok()?;
     let validity = certificate.tbs_certificate().validity();
     let start = validity.not_before.to_unix_duration().as_secs();
@@ -118,11 +122,17 @@ fn current_version(certificate: &[u8], now: UnixTime) -> Option<Version> {
     Some(certificate.tbs_certificate().version())
 }
 
-fn other(reason: &dyn ToString) -> rustls::Error {
+/// Whether the certificate is well-formed, and `now` is within its validity period.
+fn is_valid_at(certificate: &[u8], now: UnixTime) -> bool {
+    version_if_valid(certificate, now).is_some()
+}
+
+fn tls_error(reason: &dyn ToString) -> rustls::Error {
     rustls::Error::General(reason.to_string())
 }
 
 impl ServerCertVerifier for AnyName {
+    /// Accepts any host name. Without root certificates, also accepts any certificate.
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,
@@ -181,6 +191,8 @@ impl SameName {
 }
 
 impl ServerCertVerifier for SameName {
+    /// Verifies the chain and the host name. Unlike the standard verifier, this accepts a CA
+    /// certificate as the server's own if it is one of the trusted roots.
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,
@@ -189,19 +201,19 @@ impl ServerCertVerifier for SameName {
         ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
-        let verified =
+        let standard_result =
             self.standard.verify_server_cert(certificate, intermediates, name, ocsp_response, now);
 
         let is_root = self.roots.iter().any(|root| root == certificate);
-        let is_rejected_as_ca = match &verified {
+        let is_rejected_as_ca = match &standard_result {
             Err(rustls::Error::InvalidCertificate(cause)) => is_authority(cause),
             _ => false,
         };
-        if is_root && is_rejected_as_ca && current_version(certificate, now).is_some() {
+        if is_root && is_rejected_as_ca && is_valid_at(certificate, now) {
             verify_server_name(&ParsedCertificate::try_from(certificate)?, name)?;
             return Ok(ServerCertVerified::assertion());
         }
-        verified
+        standard_result
     }
 
     fn verify_tls12_signature(

@@ -44,8 +44,8 @@ pub struct Registered {
 impl Registered {
     /// Registers `connection`. `file` is the device and inode of its database, if it is on disk.
     pub fn new(connection: Connection, file: Option<(u64, u64)>) -> Self {
-        let mut open = open();
-        open.connections.push((handle(&connection), file));
+        let mut open = lock_registry();
+        open.connections.push((raw_handle(&connection), file));
         let generation = GENERATION.load(Ordering::Relaxed);
         Self { connection: ManuallyDrop::new(connection), process: open.process, generation }
     }
@@ -71,29 +71,31 @@ impl Drop for Registered {
             return;
         }
 
-        let closed = handle(&self.connection);
+        let closed_handle = raw_handle(&self.connection);
         // SAFETY: nobody uses the field after this.
         unsafe { ManuallyDrop::drop(&mut self.connection) };
 
         // Remove just one matching entry from `OPEN`. Another thread may already have registered a
         // new connection at the address that was just freed.
-        let mut open = open();
-        if let Some(index) = open.connections.iter().position(|(handle, _)| *handle == closed) {
-            open.connections.remove(index);
+        let mut registry = lock_registry();
+        if let Some(index) =
+            registry.connections.iter().position(|(handle, _)| *handle == closed_handle)
+        {
+            registry.connections.remove(index);
         }
     }
 }
 
-fn open() -> MutexGuard<'static, List> {
+fn lock_registry() -> MutexGuard<'static, List> {
     OPEN.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Whether this process has a connection open to the file with this device and inode.
 pub fn has(file: (u64, u64)) -> bool {
-    open().connections.iter().any(|(_, known)| *known == Some(file))
+    lock_registry().connections.iter().any(|(_, known)| *known == Some(file))
 }
 
-fn handle(connection: &Connection) -> RawHandle {
+fn raw_handle(connection: &Connection) -> RawHandle {
     // SAFETY: the connection is open. The pointer is only compared with other pointers, except in a
     // forked child, where `close_inherited` uses it to close the connection.
     RawHandle(unsafe { connection.handle() })
@@ -113,14 +115,14 @@ pub fn close_inherited() -> Result<(), Error> {
     }
 
     let process = forks::process();
-    let mut open = open();
-    if open.process == process {
+    let mut registry = lock_registry();
+    if registry.process == process {
         return Ok(());
     }
 
-    open.process = process;
+    registry.process = process;
     GENERATION.fetch_add(1, Ordering::Relaxed);
-    for (RawHandle(connection), _) in open.connections.drain(..) {
+    for (RawHandle(connection), _) in registry.connections.drain(..) {
         // SAFETY: the process forked while no thread was inside SQLite (see `forks`), so the
         // child's copy of the connection is consistent. No thread in the child is using it.
         // `GENERATION` was incremented above, so `Registered` will neither hand out nor drop this
@@ -129,8 +131,12 @@ pub fn close_inherited() -> Result<(), Error> {
             // Closing the last connection would checkpoint and delete the WAL, which the parent
             // still uses.
             let no_checkpoint = ffi::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;
+            let enable: std::ffi::c_int = 1;
             let no_output = null_mut::<std::ffi::c_int>();
-            if ffi::sqlite3_db_config(connection, no_checkpoint, 1, no_output) != ffi::SQLITE_OK {
+            if ffi::sqlite3_db_config(connection, no_checkpoint, enable, no_output)
+                != ffi::SQLITE_OK
+            {
+                // Leak the connection rather than risk that.
                 continue;
             }
 

@@ -95,11 +95,11 @@ impl Endpoint {
             _ => None,
         };
 
-        let file =
+        let file_identity =
             if self.is_on_disk() { permissions::identity(self.database.metadata()) } else { None };
 
         let backend = Sqlite {
-            connection: Registered::new(connection, file),
+            connection: Registered::new(connection, file_identity),
             lock_timeout: self.lock_timeout,
             is_writable,
             has_indexes,
@@ -124,6 +124,7 @@ impl Endpoint {
         };
 
         let is_writable = !connection.is_readonly("main")?;
+        // A read-only database can't be migrated in place.
         if !is_writable && format::is_old(&connection)? {
             connection = copy_to_memory(&connection)?;
         }

@@ -27,6 +27,7 @@ pub fn open_in_memory(uri: &Path, lock_timeout: Duration) -> Result<Connection, 
 
 /// Opens a database file and configures it for concurrent access.
 pub fn open_on_disk(database: &Path, lock_timeout: Duration) -> Result<Connection, Error> {
+    // `open_read_only` would ignore a WAL, and miss the commits in it.
     if !permissions::is_writable(database) && !has_wal(database) {
         return open_read_only(database);
     }
@@ -77,6 +78,7 @@ fn has_wal(database: &Path) -> bool {
 /// Opens a database whose file or directory is read-only, without creating WAL and shared-memory
 /// files. SQLite assumes that the file never changes, so [`super::read_only`] watches for changes.
 fn open_read_only(database: &Path) -> Result<Connection, Error> {
+    // Percent-encode the path, because `immutable` can be set only in a URI.
     let mut uri = String::from("file:");
     for byte in database.as_os_str().as_encoded_bytes() {
         match byte {

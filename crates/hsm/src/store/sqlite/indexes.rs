@@ -38,6 +38,8 @@ fn exist(connection: &Connection) -> rusqlite::Result<bool> {
     connection.query_row(sql, [], |row| row.get(0))
 }
 
+/// Creates the search indexes, the `key_groups` table, and the triggers that keep its counts
+/// current.
 fn add(connection: &mut Connection) -> rusqlite::Result<()> {
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
     // Another process may have added the indexes while we waited for the lock.
@@ -53,11 +55,13 @@ fn add(connection: &mut Connection) -> rusqlite::Result<()> {
             count_all = indexes::count_all(),
         ))?;
 
-        let count = indexes::increment_group_size(SHARING);
-        let uncount = indexes::decrement_group_size(SHARING);
-        let recount = format!("{uncount} {count}");
+        let increment = indexes::increment_group_size(SHARING);
+        let decrement = indexes::decrement_group_size(SHARING);
+        let move_between_groups = format!("{decrement} {increment}");
 
-        for (event, body) in [("insert", count), ("delete", uncount), ("update", recount)] {
+        for (event, body) in
+            [("insert", increment), ("delete", decrement), ("update", move_between_groups)]
+        {
             transaction.execute_batch(&format!(
                 "DROP TRIGGER IF EXISTS keys_{event};
                  CREATE TRIGGER keys_{event} AFTER {event} ON keys BEGIN {body} END"

@@ -140,13 +140,13 @@ impl Backend for Sqlite {
         super::races::check_query(sql)?;
         let connection = self.check_open()?;
         let mut statement = connection.prepare_cached(sql)?;
-        let columns = statement.column_count();
+        let column_count = statement.column_count();
         let mut cursor = statement.query(rusqlite::params_from_iter(values))?;
 
         let mut rows = Vec::new();
         while let Some(row) = cursor.next()? {
-            let values = (0..columns).map(|column| convert_value(row.get_ref(column)?));
-            rows.push(Row(values.collect::<Result<_, Error>>()?));
+            let cells = (0..column_count).map(|column| convert_value(row.get_ref(column)?));
+            rows.push(Row(cells.collect::<Result<_, Error>>()?));
         }
         Ok(rows)
     }
@@ -158,8 +158,10 @@ impl Backend for Sqlite {
         Ok(())
     }
 
+    /// Runs one write in its own transaction, waiting only briefly for the lock.
     fn execute_autocommit(&self, sql: &str, values: &[Value]) -> Result<(), Error> {
         let connection = self.check_open()?;
+        // Poll for the lock, with SQLite's own waiting turned off until afterward.
         connection.busy_timeout(Duration::ZERO)?;
         let outcome = retry_while_locked(self.lock_timeout.min(AUTOCOMMIT_TIMEOUT), || {
             let mut statement = connection.prepare_cached(sql)?;
@@ -171,6 +173,8 @@ impl Backend for Sqlite {
         outcome
     }
 
+    /// Returns a number that changes whenever the data does, or `None` if changes can't be
+    /// detected.
     fn version(&self) -> Result<Option<u64>, Error> {
         if !self.is_writable {
             return Ok(None);
@@ -228,8 +232,9 @@ impl Backend for Sqlite {
         is_still_needed
     }
 
+    /// Commits the transaction. If it `is_durable`, the next `sync` flushes it to disk.
     fn commit(&self, is_durable: bool) -> Result<(), Error> {
-        let committed = self.run("COMMIT");
+        let outcome = self.run("COMMIT");
         // Increment `total` after the commit. Otherwise, a concurrent `sync` could mark this commit
         // as flushed before it was written.
         if is_durable {
@@ -239,7 +244,7 @@ impl Backend for Sqlite {
         // Invalidate cached reads after the commit, because other connections could still read and
         // cache the old data until then.
         self.count_change();
-        committed
+        outcome
     }
 
     fn roll_back(&self) {
@@ -257,6 +262,7 @@ impl Backend for Sqlite {
         }
     }
 
+    /// Flushes the WAL to disk if there have been durable commits since the last flush.
     fn sync(&self) -> Result<(), Error> {
         let total = self.commits.total.load(Ordering::Acquire);
         let is_unsynced = self.commits.synced.load(Ordering::Acquire) < total;
@@ -274,9 +280,9 @@ impl Backend for Sqlite {
     fn abandon(self: Box<Self>) {
         // Closing the last connection would checkpoint and delete the WAL, which the parent still
         // uses.
-        let keep_log = DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;
+        let no_checkpoint = DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;
         let is_safe_to_drop = match self.connection.get() {
-            Ok(connection) => connection.set_db_config(keep_log, true).is_ok(),
+            Ok(connection) => connection.set_db_config(no_checkpoint, true).is_ok(),
             Err(_) => false,
         };
         if !is_safe_to_drop {

@@ -83,10 +83,12 @@ struct ReadOnly {
 }
 
 impl Backend for ReadOnly {
+    /// Runs a query, and repeats it on a new connection if the database file has changed meanwhile.
     fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error> {
         loop {
             let opened = self.opened.borrow();
             let result = opened.backend.query(sql, values);
+            // Without a stamp, the file wasn't opened as immutable, so the result is reliable.
             let Some(stamp) = &opened.stamp else { return result };
             if *stamp == FileStamp::of(&self.endpoint.database) {
                 return result;

@@ -20,7 +20,7 @@ pub struct Wal {
     /// The file's device and inode numbers when it was opened.
     identity: Option<(u64, u64)>,
     /// When the descriptor was last confirmed to be open.
-    checked: Cell<Option<Instant>>,
+    last_seen_open: Cell<Option<Instant>>,
     pub directory: PathBuf,
     directory_entry: RefCell<DirectoryEntry>,
 }
@@ -45,7 +45,7 @@ impl Wal {
         Ok(Self {
             file,
             identity,
-            checked: Cell::default(),
+            last_seen_open: Cell::default(),
             directory,
             directory_entry: RefCell::new(DirectoryEntry::New),
         })
@@ -55,14 +55,15 @@ impl Wal {
     /// it.
     pub fn is_open(&self) -> bool {
         let is_open = permissions::identity(self.file.metadata()) == self.identity;
-        self.checked.set(if is_open { Some(Instant::now()) } else { None });
+        self.last_seen_open.set(if is_open { Some(Instant::now()) } else { None });
         is_open
     }
 
     /// Returns whether the descriptor still refers to the WAL. Unlike `is_open`, this reuses a
     /// successful check for up to `RECHECK_INTERVAL`.
     pub fn was_open(&self) -> bool {
-        self.checked.get().is_some_and(|last| last.elapsed() <= RECHECK_INTERVAL) || self.is_open()
+        self.last_seen_open.get().is_some_and(|last| last.elapsed() <= RECHECK_INTERVAL)
+            || self.is_open()
     }
 
     /// Checks that the WAL is safe to write to: its descriptor must still refer to the same file,
@@ -71,11 +72,11 @@ impl Wal {
         let metadata = self.file.metadata();
         let is_deleted = metadata.as_ref().is_ok_and(|metadata| metadata.nlink() == 0);
         if permissions::identity(metadata) != self.identity {
-            self.checked.set(None);
+            self.last_seen_open.set(None);
             return Err(Error::Closed);
         }
 
-        self.checked.set(Some(Instant::now()));
+        self.last_seen_open.set(Some(Instant::now()));
         // Refuse to write to a deleted WAL. SQLite would carry on, and the data would be lost when
         // this process exits.
         if is_deleted {

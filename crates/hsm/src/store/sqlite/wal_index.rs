@@ -12,7 +12,7 @@ use rusqlite::{Connection, ffi};
 pub type Header = [u32; 12];
 
 /// The size of a WAL index region in bytes (`WALINDEX_PGSZ` in SQLite).
-const REGION: c_int = 32_768;
+const REGION_SIZE: c_int = 32_768;
 
 /// Reads the header. Returns `None` if the database has no WAL index, or doesn't have one yet.
 pub fn header(connection: &Connection) -> Option<Header> {
@@ -25,9 +25,11 @@ pub fn header(connection: &Connection) -> Option<Header> {
     // them. Other processes write to the region, so it is read as atomic values.
     unsafe {
         let handle = connection.handle();
-        let target = (&raw mut file).cast();
+        let file_out = (&raw mut file).cast();
         let name = c"main".as_ptr();
-        if ffi::sqlite3_file_control(handle, name, ffi::SQLITE_FCNTL_FILE_POINTER, target) != 0 {
+        if ffi::sqlite3_file_control(handle, name, ffi::SQLITE_FCNTL_FILE_POINTER, file_out)
+            != ffi::SQLITE_OK
+        {
             return None;
         }
 
@@ -36,10 +38,12 @@ pub fn header(connection: &Connection) -> Option<Header> {
         if methods.iVersion < 2 {
             return None;
         }
-        let map = methods.xShmMap?;
+        let map_region = methods.xShmMap?;
 
+        let first_region = 0;
+        let do_not_extend = 0;
         // The return code can be ignored: an error leaves `region` null, which is checked next.
-        map(file, 0, REGION, 0, &raw mut region);
+        map_region(file, first_region, REGION_SIZE, do_not_extend, &raw mut region);
         let words = region.cast::<[AtomicU32; 12]>().as_ref()?;
         Some(words.each_ref().map(|word| word.load(Ordering::Acquire)))
     }
