@@ -96,13 +96,13 @@ impl Coordinated {
 
     /// Publishes the waits that a simulated clock has skipped, and sets it to the shared time.
     pub fn synchronize(&self, clock: &Clock) {
-        let Clock::Virtual(now) = clock else { return };
+        let Clock::Virtual(simulated_time) = clock else { return };
         let mut last_synchronized = locked(&self.synchronized);
-        let local_time = now.load(Ordering::Relaxed);
-        let skipped = local_time.saturating_sub(*last_synchronized);
+        let local_time = simulated_time.load(Ordering::Relaxed);
+        let skipped_locally = local_time.saturating_sub(*last_synchronized);
 
         // If the shared state is gone, the next request reports it.
-        let Ok(shared_time) = self.coordinator.advance(skipped) else { return };
+        let Ok(shared_time) = self.coordinator.advance(skipped_locally) else { return };
 
         // Add the difference, because another thread may be skipping a wait meanwhile.
         clock.sleep(shared_time.saturating_sub(local_time));

@@ -131,8 +131,8 @@ impl Fault {
 
         // A lost session also sets `down`, but isn't an outage.
         let is_outage = self.down && !self.loses_session();
-        let responds = self.code.is_some() || self.stop.is_some();
-        if is_outage && responds {
+        let has_code_or_stop = self.code.is_some() || self.stop.is_some();
+        if is_outage && has_code_or_stop {
             return Err("what is down neither answers nor stops");
         }
 
@@ -154,6 +154,8 @@ impl Fault {
     pub(crate) fn refusal(&self, session_node: NodeId) -> Option<(ReturnCode, Stop)> {
         let refuses = match self.node {
             None => self.code.is_some() || self.down || self.stop.is_some(),
+            // A fault on one node fails the whole request only if it makes the session's own node
+            // return an error.
             Some(node) => self.code.is_some() && node == session_node,
         };
         if !refuses {
@@ -195,6 +197,7 @@ impl Fault {
 
     /// Whether the fault's target covers the request.
     fn matches_target(&self, request: RequestInfo<'_>, recipients: Recipients) -> bool {
+        // Some requests trigger only the faults that name their command.
         let must_be_named = matches!(recipients, Recipients::ByName(_));
         match self.target {
             Target::Any => !must_be_named,
@@ -279,8 +282,8 @@ impl FaultQueue {
     /// Replaces the queued faults with `faults`. A fault that was already queued keeps its trigger
     /// count, so adding a fault doesn't reset the others.
     pub fn replace(&mut self, faults: Vec<Fault>) {
-        let mut shared = locked(&self.shared.0);
-        let mut old_entries = VecDeque::from(std::mem::take(&mut *shared));
+        let mut shared_entries = locked(&self.shared.0);
+        let mut old_entries = VecDeque::from(std::mem::take(&mut *shared_entries));
 
         self.entries.clear();
         for fault in faults {
@@ -293,7 +296,8 @@ impl FaultQueue {
             }
         }
 
-        shared.clone_from(&self.entries);
+        // Publish the new list. Both copies refer to the same counters.
+        shared_entries.clone_from(&self.entries);
     }
 
     /// Keeps the faults' trigger counts in `shared` from now on, so that reopening the cluster

@@ -100,17 +100,17 @@ impl HandleAllocator {
         (0..count).map(|_| self.take(node)).collect()
     }
 
-    /// Returns true if an allocator that started with the preset handles `first` could have reached
-    /// this state.
+    /// Returns true if an allocator that started with the preset handles `presets` could have
+    /// reached this state.
     ///
     /// `keys` are the handles of existing keys. The caller must omit keys whose serial number is
-    /// above all those in `first`, because they didn't get preset handles.
-    fn is_consistent_with(&self, first: &[Handle], keys: &[Handle]) -> bool {
-        // Preset handles are assigned in order, so the remaining ones must be the end of `first`.
-        let Some(assigned) = first.strip_suffix(self.planned.as_slice()) else { return false };
+    /// above all those in `presets`, because they didn't get preset handles.
+    fn is_consistent_with(&self, presets: &[Handle], keys: &[Handle]) -> bool {
+        // Preset handles are assigned in order, so the remaining ones must be the end of `presets`.
+        let Some(assigned) = presets.strip_suffix(self.planned.as_slice()) else { return false };
 
         // The counter only advances once the preset handles have run out.
-        let initial_serial = Self::new(first).next_serial;
+        let initial_serial = Self::new(presets).next_serial;
         let counter_fits = if self.planned.is_empty() {
             self.next_serial >= initial_serial
         } else {

@@ -126,13 +126,7 @@ impl Cluster {
         seed: Option<u64>,
         coordinator: Option<Box<dyn Coordinator>>,
     ) -> Result<Arc<Self>, StartError> {
-        // A database server has a clock of its own, which all of its clients follow.
-        let clock = match state.time()? {
-            Some(server_time) if matches!(clock, Clock::System) => {
-                Clock::Shared(server_time, instant())
-            }
-            _ => clock,
-        };
+        let clock = follow_server_clock(clock, &state)?;
         let coordinated = coordinator.map(|coordinator| Coordinated::new(coordinator, &clock));
 
         let now = clock.now();
@@ -142,7 +136,7 @@ impl Cluster {
             return Err(StartError::Unreachable);
         }
 
-        let (random, _) = set_up(&settings, &mut state, seed)?;
+        let (random, _did_initialize) = set_up(&settings, &mut state, seed)?;
         set_up::check_initial_users(&settings, &state)?;
         // The users are stored by now, so their passwords are no longer needed.
         settings.users.clear();
@@ -229,6 +223,7 @@ impl Cluster {
             return Ok(live.faults.take(request.info, request.recipients));
         };
 
+        // The coordinator counts triggers across processes, so it chooses the fault.
         let mut faults = live.faults.all();
         let Some(index) = coordinator.admit(&request, &faults)? else { return Ok(None) };
         live.faults.mark_used(index);
@@ -297,10 +292,22 @@ fn initial_timelines(
         .nodes
         .iter()
         .map(|node| match coordinated {
+            // The node already holds every key that was created before the run.
             Some(coordinated) => Timeline::complete_at(node, coordinated.coordinator.start()),
             None => Timeline::new(node, now),
         })
         .collect()
+}
+
+/// Replaces the system clock with that of the database server, if any, so that all of its clients
+/// agree on the time.
+fn follow_server_clock(clock: Clock, state: &Store) -> Result<Clock, StartError> {
+    if let Some(server_time) = state.time()?
+        && matches!(clock, Clock::System)
+    {
+        return Ok(Clock::Shared(server_time, instant()));
+    }
+    Ok(clock)
 }
 
 impl LiveState {

@@ -210,7 +210,8 @@ impl Nodes {
     /// Whether `node` answers this request: the session isn't pinned to another node, and neither
     /// an injected fault nor an outage has taken it down.
     fn responds(&self, node: &Node) -> bool {
-        if self.is_pinned && node.id != self.last {
+        let is_pinned_elsewhere = self.is_pinned && node.id != self.last;
+        if is_pinned_elsewhere {
             return false;
         }
         if let Some(fault) = &self.fault
@@ -240,13 +241,13 @@ impl Nodes {
             return false;
         }
 
-        let is_home = node.id == self.home(key.handle);
+        let is_creator = node.id == self.home(key.handle);
         if key.token {
             let delay = node.synchronization_delay;
-            return is_home || timeline.has_received(key.created, delay, self.now());
+            return is_creator || timeline.has_received(key.created, delay, self.now());
         }
 
-        if !is_home {
+        if !is_creator {
             return false;
         }
         // Reading the clock is comparatively slow, so skip it if the node has no outages.

@@ -29,16 +29,19 @@ pub fn set_up(
     state: &mut Store,
     seed: Option<u64>,
 ) -> Result<(Random, bool), StartError> {
+    const FIRST_RUN: u64 = 0;
+
     if !state.is_new() {
         let random = match seed {
             Some(seed) => next_run(state, seed)?,
             None => random::from_system()?,
         };
-        return Ok((random, false));
+        let did_initialize = false;
+        return Ok((random, did_initialize));
     }
 
     let mut random = match seed {
-        Some(seed) => random::from_seed(seed, 0),
+        Some(seed) => random::from_seed(seed, FIRST_RUN),
         None => random::from_system()?,
     };
     let did_initialize = write_initial_state(settings, state, seed.is_some(), &mut random)?;
@@ -121,9 +124,12 @@ fn write_initial_state(
     if seeded {
         change.set_setting(SEEDED_RUNS, "1")?;
     }
-    if settings.users.iter().any(|user| user.user_type == UserType::PrecryptoOfficer) {
+    let is_unactivated =
+        settings.users.iter().any(|user| user.user_type == UserType::PrecryptoOfficer);
+    if is_unactivated {
         change.set_setting(DELIVERED, "1")?;
     }
+    // A new cluster has no keys, so there is nothing to migrate.
     change.mark_public_keys_migrated()?;
     hsm_type::write(&change, HsmType::Hsm2m)?;
 

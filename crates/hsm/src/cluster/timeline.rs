@@ -43,27 +43,27 @@ impl Periods {
         self.0.iter().any(|period| period.covers(time))
     }
 
-    /// Replaces the schedule from `now` on with `wanted`, and keeps the past periods.
+    /// Replaces the schedule from `now` on with `new_period`, and keeps the past periods.
     ///
-    /// If a period is in progress and `wanted` also covers `now`, that period continues until
-    /// `wanted` ends. Otherwise, it ends at `now`.
-    fn apply(&mut self, wanted: Option<Period>, now: Milliseconds) {
+    /// If a period is in progress and `new_period` also covers `now`, that period continues until
+    /// `new_period` ends. Otherwise, it ends at `now`.
+    fn apply(&mut self, new_period: Option<Period>, now: Milliseconds) {
         self.0.retain(|period| period.from <= now);
 
         if let Some(current) = self.0.last_mut()
             && current.covers(now)
         {
-            if let Some(wanted) = wanted
-                && wanted.covers(now)
+            if let Some(new_period) = new_period
+                && new_period.covers(now)
             {
-                current.until = wanted.until;
+                current.until = new_period.until;
                 return;
             }
             current.until = Some(now);
         }
 
-        if let Some(wanted) = wanted {
-            self.0.push(wanted);
+        if let Some(new_period) = new_period {
+            self.0.push(new_period);
         }
     }
 }

@@ -75,35 +75,35 @@ impl HashedPassword {
 pub fn put_on(
     change: &Change<'_>,
     node: NodeId,
-    others: impl Iterator<Item = NodeId>,
-    new: &UserRow,
+    cluster_nodes: impl Iterator<Item = NodeId>,
+    new_version: &UserRow,
 ) -> Result<(), store::Error> {
     let mut rows = change.read().user_rows()?;
-    rows.retain(|row| row.id == new.id);
+    rows.retain(|row| row.id == new_version.id);
 
     // The row with no node holds the user's latest version. This function runs once per node, and
     // only the first run should update that row. The salt shows whether it is up to date, because
     // each new password has a new salt and a deleted user has none.
     let latest = rows.iter().find(|row| row.node.is_none());
-    let is_up_to_date = latest.is_some_and(|latest| latest.salt == new.salt);
+    let is_up_to_date = latest.is_some_and(|latest| latest.salt == new_version.salt);
     if !is_up_to_date {
         // Give each other node its own row with the previous version. For a new user, that is a
         // tombstone.
         let previous = match latest {
             Some(latest) => latest.clone(),
-            None => deleted(new),
+            None => deleted(new_version),
         };
-        for other_node in others {
+        for other_node in cluster_nodes {
             let has_own_row = rows.iter().any(|row| row.node == Some(other_node));
             if other_node != node && !has_own_row {
                 change.put_user(&UserRow { node: Some(other_node), ..previous.clone() })?;
             }
         }
-        change.put_user(&UserRow { node: None, ..new.clone() })?;
+        change.put_user(&UserRow { node: None, ..new_version.clone() })?;
     }
 
     // Without a row of its own, this node uses the latest version.
-    change.delete_user_row(new.id, Some(node))
+    change.delete_user_row(new_version.id, Some(node))
 }
 
 /// Returns true if the change to a user in `new` has already been stored for another node.
@@ -128,6 +128,7 @@ pub fn deleted(user: &UserRow) -> UserRow {
 /// Decrypts a user's key slot. Returns the cluster key, or `None` if the password is wrong or the
 /// row was altered so that the slot no longer decrypts.
 pub fn open_slot(user: &UserRow, password: &str) -> Outcome<Option<Box<SealingKey>>> {
+    // A corrupted hashing cost could exhaust memory, or take forever.
     if user.memory > MAXIMUM_COST.memory || user.passes > MAXIMUM_COST.passes {
         return Err(ReturnCode::RECORD_DAMAGED.into());
     }

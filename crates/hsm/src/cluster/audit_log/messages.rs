@@ -55,7 +55,7 @@ enum LoggedOn {
     /// Each key is logged as one extraction on the session's HSM, and an insertion on each
     /// receiving HSM. Copies are logged only if the request succeeded, and only for HSMs that
     /// reported success.
-    Copied([u64; 2]),
+    Copied(Vec<u64>),
 }
 
 /// An operation in the log of one HSM, or of the cluster.
@@ -67,25 +67,24 @@ pub struct LogEntry {
 
 /// Returns the audit log entries for the request recorded in `event`, in the order of logging.
 pub fn entries(event: &Event) -> Vec<LogEntry> {
-    let (steps, logged_on) = steps(event);
-    if matches!(logged_on, LoggedOn::Cluster) {
-        return steps.into_iter().map(|step| LogEntry { node: None, step }).collect();
-    }
-
+    let steps = logged_operations(event);
     let nodes = responding_nodes(event);
-    let Some((&first_node, other_nodes)) = nodes.split_first() else { return Vec::new() };
-    let mut entries = entries_on(&[first_node], &steps);
-    match logged_on {
-        LoggedOn::Everywhere => entries.extend(entries_on(other_nodes, &steps)),
+    // If no node responded, both lists are empty.
+    let (first_node, other_nodes) = nodes.split_at_checked(1).unwrap_or_default();
+
+    match logged_on(event) {
+        LoggedOn::Cluster => steps.into_iter().map(|step| LogEntry { node: None, step }).collect(),
+        LoggedOn::SessionNode => entries_on(first_node, &steps),
+        LoggedOn::Everywhere => entries_on(&nodes, &steps),
         LoggedOn::Copied(handles) => {
+            let mut entries = entries_on(first_node, &steps);
             if event.code.is_success() && !other_nodes.is_empty() {
-                entries.extend(entries_on(&[first_node], &step_per_key(EXTRACT, &handles)));
+                entries.extend(entries_on(first_node, &step_per_key(EXTRACT, &handles)));
                 entries.extend(entries_on(other_nodes, &step_per_key(INSERT, &handles)));
             }
+            entries
         }
-        LoggedOn::SessionNode | LoggedOn::Cluster => {}
     }
-    entries
 }
 
 /// The nodes that returned the event's code, with the session's node first.
@@ -116,67 +115,122 @@ fn step_per_key(operation: &'static str, handles: &[u64]) -> Vec<LoggedOperation
         .collect()
 }
 
-/// Returns the operations that CloudHSM logs for a request, and where it logs them. Operation names
-/// include the opcode if it is publicly known.
-fn steps(event: &Event) -> (Vec<LoggedOperation>, LoggedOn) {
-    use LoggedOn::{Cluster, Copied, Everywhere, SessionNode};
-    let with_user = LoggedOperation::with_user;
-    let with_key = LoggedOperation::with_key;
+/// Returns which HSMs log the request in `event`.
+fn logged_on(event: &Event) -> LoggedOn {
+    match event.action {
+        Action::LogIn
+        | Action::CreateUser
+        | Action::CreateOfficer
+        | Action::DeleteUser
+        | Action::ChangePassword
+        | Action::SetQuorum
+        | Action::GetToken
+        | Action::ApproveToken
+        | Action::DeleteToken
+        | Action::Share
+        | Action::Delete => LoggedOn::Everywhere,
 
-    // For a key pair, `other_key` is the public key. For an import or export, it is the wrapping
-    // key.
-    let [key, other_key] = event.numbers;
-    let copied = Copied([key, 0]);
+        Action::LogOut
+        | Action::End
+        | Action::Export
+        | Action::Wrap
+        | Action::WrapBytes
+        | Action::Extract => LoggedOn::SessionNode,
+
+        Action::AddCertificate
+        | Action::ChangeCertificate
+        | Action::DeleteCertificate
+        | Action::Removed => LoggedOn::Cluster,
+
+        Action::Generate
+        | Action::Create
+        | Action::Import
+        | Action::Unwrap
+        | Action::Derive
+        | Action::Insert => {
+            let [new_key, _] = event.numbers;
+            LoggedOn::Copied(vec![new_key])
+        }
+        Action::GeneratePair => {
+            let [private_key, public_key] = event.numbers;
+            // The event lists the private key first, but the keys are copied in order of creation.
+            LoggedOn::Copied(vec![public_key, private_key])
+        }
+        Action::Modify => {
+            // The event repeats the handle if a session key became a token key, which the other
+            // HSMs then need.
+            let [key, persisted_key] = event.numbers;
+            if key == persisted_key { LoggedOn::Copied(vec![key]) } else { LoggedOn::Everywhere }
+        }
+    }
+}
+
+/// Returns the operations that CloudHSM logs for a request. Their names include the opcode if it is
+/// publicly known.
+fn logged_operations(event: &Event) -> Vec<LoggedOperation> {
+    let [key, _] = event.numbers;
+    let with_key = |name| vec![LoggedOperation::with_key(name, key)];
+    let with_user = |name| vec![LoggedOperation::with_user(name)];
 
     match event.action {
-        Action::LogIn => (vec![with_user("CN_LOGIN (0xd)")], Everywhere),
-        Action::LogOut => (vec![with_user("CN_LOGOUT (0xe)")], SessionNode),
-        Action::End => (vec![with_user("CN_APP_FINALIZE")], SessionNode),
-        Action::CreateUser => (vec![with_user("CN_CREATE_USER (0x3)")], Everywhere),
-        Action::CreateOfficer => (vec![with_user("CN_CREATE_CO (0x4)")], Everywhere),
-        Action::DeleteUser => (vec![with_user("CN_DELETE_USER (0xa1)")], Everywhere),
-        Action::ChangePassword => (vec![with_user("CN_CHANGE_PSWD (0x9)")], Everywhere),
-        Action::SetQuorum => (vec![with_user("CN_SET_M_VALUE")], Everywhere),
-        Action::GetToken => (vec![with_user("CN_GET_TOKEN")], Everywhere),
-        Action::ApproveToken => (vec![with_user("CN_APPROVE_TOKEN")], Everywhere),
-        Action::DeleteToken => (vec![with_user("CN_DELETE_TOKEN")], Everywhere),
+        Action::LogIn => with_user("CN_LOGIN (0xd)"),
+        Action::LogOut => with_user("CN_LOGOUT (0xe)"),
+        Action::End => with_user("CN_APP_FINALIZE"),
+        Action::CreateUser => with_user("CN_CREATE_USER (0x3)"),
+        Action::CreateOfficer => with_user("CN_CREATE_CO (0x4)"),
+        Action::DeleteUser => with_user("CN_DELETE_USER (0xa1)"),
+        Action::ChangePassword => with_user("CN_CHANGE_PSWD (0x9)"),
+        Action::SetQuorum => with_user("CN_SET_M_VALUE"),
+        Action::GetToken => with_user("CN_GET_TOKEN"),
+        Action::ApproveToken => with_user("CN_APPROVE_TOKEN"),
+        Action::DeleteToken => with_user("CN_DELETE_TOKEN"),
 
-        Action::Generate => (vec![with_key("CN_GENERATE_KEY (0x17)", key)], copied),
+        Action::Generate => with_key("CN_GENERATE_KEY (0x17)"),
         Action::GeneratePair => {
-            let details = Details::Keys { private: key, public: other_key };
-            let step = LoggedOperation { operation: "CN_GENERATE_KEY_PAIR (0x19)", details };
-            (vec![step], Copied([other_key, key]))
+            let [private, public] = event.numbers;
+            let details = Details::Keys { private, public };
+            vec![LoggedOperation { operation: "CN_GENERATE_KEY_PAIR (0x19)", details }]
         }
-        Action::Create => (vec![with_key("CN_CREATE_OBJECT", key)], copied),
-        Action::Import if event.code.is_success() => {
-            (vec![with_key(AES_WRAP, other_key), with_key(UNWRAP, key)], copied)
-        }
-        Action::Import | Action::Unwrap => (vec![with_key(UNWRAP, key)], copied),
-        Action::Derive => (vec![with_key("CN_DERIVE_KEY", key)], copied),
-        Action::Insert => (vec![with_key(INSERT, key)], copied),
+        Action::Create => with_key("CN_CREATE_OBJECT"),
+        Action::Import => import_operations(event),
+        Action::Unwrap => with_key(UNWRAP),
+        Action::Derive => with_key("CN_DERIVE_KEY"),
+        Action::Insert => with_key(INSERT),
 
-        Action::Export if event.code.is_success() => {
-            (vec![with_key(WRAP, key), with_key(AES_WRAP, other_key)], SessionNode)
-        }
-        Action::Export | Action::Wrap => (vec![with_key(WRAP, key)], SessionNode),
-        Action::WrapBytes => (vec![with_key(AES_WRAP, key)], SessionNode),
-        Action::Extract => (vec![with_key(EXTRACT, key)], SessionNode),
+        Action::Export => export_operations(event),
+        Action::Wrap => with_key(WRAP),
+        Action::WrapBytes => with_key(AES_WRAP),
+        Action::Extract => with_key(EXTRACT),
 
-        // Two equal handles mean that a session key became a token key, so the log also shows the
-        // key being copied to the other HSMs.
-        Action::Modify if key == other_key => (vec![with_key(MODIFY, key)], copied),
-        Action::Modify => (vec![with_key(MODIFY, key)], Everywhere),
+        Action::Modify => with_key(MODIFY),
         Action::Share => {
-            let operation = "CN_SHARE_OBJECT (0x12)";
-            (vec![LoggedOperation { operation, details: Details::Bare }], Everywhere)
+            vec![LoggedOperation { operation: "CN_SHARE_OBJECT (0x12)", details: Details::Bare }]
         }
-        Action::Delete => (vec![with_key("CN_TOMBSTONE_OBJECT", key)], Everywhere),
+        Action::Delete => with_key("CN_TOMBSTONE_OBJECT"),
 
-        Action::AddCertificate => (vec![with_user("CreateObject")], Cluster),
-        Action::ChangeCertificate => (vec![with_user("SetAttributeValues")], Cluster),
-        Action::DeleteCertificate => (vec![with_user("DestroyObject")], Cluster),
-        Action::Removed => (Vec::new(), Cluster),
+        Action::AddCertificate => with_user("CreateObject"),
+        Action::ChangeCertificate => with_user("SetAttributeValues"),
+        Action::DeleteCertificate => with_user("DestroyObject"),
+
+        // This is a summary of deleted log rows, not a request.
+        Action::Removed => Vec::new(),
     }
+}
+
+/// An import encrypts a key for transport, and then unwraps it. A failed one logs only the unwrap.
+fn import_operations(event: &Event) -> Vec<LoggedOperation> {
+    let [key, wrapping_key] = event.numbers;
+    let transport = LoggedOperation::with_key(AES_WRAP, wrapping_key);
+    let unwrap = LoggedOperation::with_key(UNWRAP, key);
+    if event.code.is_success() { vec![transport, unwrap] } else { vec![unwrap] }
+}
+
+/// An export wraps a key, and decrypts it after transport. A failed one logs only the wrap.
+fn export_operations(event: &Event) -> Vec<LoggedOperation> {
+    let [key, wrapping_key] = event.numbers;
+    let wrap = LoggedOperation::with_key(WRAP, key);
+    let transport = LoggedOperation::with_key(AES_WRAP, wrapping_key);
+    if event.code.is_success() { vec![wrap, transport] } else { vec![wrap] }
 }
 
 const WRAP: &str = "CN_WRAP_KEY (0x1a)";
@@ -187,7 +241,7 @@ const EXTRACT: &str = "CN_EXTRACT_MASKED_OBJECT_USER (0xf0)";
 const INSERT: &str = "CN_INSERT_MASKED_OBJECT_USER (0xf1)";
 
 /// Formats one entry of an HSM's audit log, with one field per line.
-pub fn message(time: u64, sequence: u64, event: &Event, step: &LoggedOperation) -> String {
+pub fn format_hsm_entry(time: u64, sequence: u64, event: &Event, step: &LoggedOperation) -> String {
     format!(
         "Time: {date}.{microseconds:06}, usecs:{time}\n\
          Sequence No : {sequence:#x}\n\
@@ -278,7 +332,7 @@ const ATTRIBUTES: [(u32, &str); 18] = [
 
 /// Formats the JSON audit log entry for a certificate operation. These entries are logged for the
 /// whole cluster, not for an individual HSM.
-pub fn certificate(at: u64, event: &Event, operation: &str) -> String {
+pub fn format_certificate_entry(at: u64, event: &Event, operation: &str) -> String {
     let response = match event.code {
         ReturnCode::SUCCESS => "OK",
         ReturnCode::KEY_STORE_FULL => "MaxObjectsReached",

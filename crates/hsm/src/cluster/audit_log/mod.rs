@@ -13,7 +13,7 @@ use crate::store::{self, Store, View};
 use crate::types::event::{Action, Event};
 use crate::types::names::MAX_CLUSTER_SIZE;
 use crate::types::{NodeId, ReturnCode};
-use messages::{LogEntry, certificate, entries, message};
+use messages::{LogEntry, entries};
 
 const ROWS_PER_QUERY: u64 = 1000;
 
@@ -155,6 +155,8 @@ impl Reader {
     /// continue after old rows are deleted.
     pub(crate) fn summary(&self) -> (u64, Event) {
         let counts: Vec<_> = self.counts.iter().map(u64::to_string).collect();
+        // The summary describes no request, so it has no session or nodes. It borrows `numbers` for
+        // the last event's time, and `name` for the counts.
         let event = Event {
             action: Action::Removed,
             code: ReturnCode::SUCCESS,
@@ -168,14 +170,15 @@ impl Reader {
     }
 
     /// Expands one stored log row into its log events, and passes each to `emit`.
-    fn expand_row(&mut self, at: u64, event: &Event, mut emit: impl FnMut(LogEvent)) {
+    fn expand_row(&mut self, logged_millis: u64, event: &Event, mut emit: impl FnMut(LogEvent)) {
+        // Such a row only summarizes the rows that were trimmed from the log.
         if event.action == Action::Removed {
-            self.resume_from_summary(at, event);
+            self.resume_from_summary(logged_millis, event);
             return;
         }
 
         // Events in the same millisecond are spaced one microsecond apart.
-        let row_millis = self.keep_in_order(at);
+        let row_millis = self.keep_in_order(logged_millis);
         let first_micros = if row_millis == self.last_row_millis {
             self.last_event_micros + 1
         } else {
@@ -189,8 +192,10 @@ impl Reader {
             };
             let sequence = self.next_sequence(stream);
             let message = match stream {
-                Stream::Hsm(_) => message(time, sequence, event, &step),
-                Stream::Cluster => certificate(row_millis, event, step.operation),
+                Stream::Hsm(_) => messages::format_hsm_entry(time, sequence, event, &step),
+                Stream::Cluster => {
+                    messages::format_certificate_entry(row_millis, event, step.operation)
+                }
             };
 
             self.last_row_millis = row_millis;
