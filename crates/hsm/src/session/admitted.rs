@@ -135,6 +135,7 @@ impl Session {
         recipients: Recipients,
         broadcast: &mut Broadcast,
     ) -> std::io::Result<Option<Fault>> {
+        // A request to several nodes counts as new only on the first of them.
         let is_new = !broadcast.is_sent;
         broadcast.is_sent = true;
         if broadcast.fault.is_some() {
@@ -160,7 +161,8 @@ impl Session {
     fn deliver(&mut self, fault: Option<&Fault>, node: NodeId) -> Outcome<()> {
         let refusal = fault.and_then(|fault| fault.refusal(node));
         let mut delay = fault.map_or(0, |fault| fault.delay);
-        if refusal == Some((ReturnCode::IN_PROGRESS, Stop::Before)) {
+        let is_hsm_busy = refusal == Some((ReturnCode::IN_PROGRESS, Stop::Before));
+        if is_hsm_busy {
             // Simulate a client that retries the busy HSM until it times out, by waiting that long.
             delay = delay.saturating_add(self.retry_limit);
         }
@@ -170,6 +172,7 @@ impl Session {
             self.cluster.synchronize_clock();
         }
 
+        // The sessions are lost even if the user has canceled the wait.
         if let Some((code, _)) = refusal
             && fault.is_some_and(Fault::loses_session)
         {
@@ -198,6 +201,7 @@ impl Session {
         } else if let Some((code, stop)) = nodes.fault_refusal(operation) {
             match stop {
                 Stop::Before => refusal = Some(code.into()),
+                // The request will take effect, and then report this code instead of its result.
                 Stop::After => fault_after = Some(code),
             }
         }
@@ -256,17 +260,19 @@ impl Admitted<'_> {
     pub(crate) fn login(&self) -> Outcome<&Login> {
         self.check()?;
         let login = self.session.login()?;
+        // Check at most once per request.
         if self.is_user_confirmed.get() {
             return Ok(login);
         }
 
+        // An earlier request's check still holds if the database hasn't changed since.
         let node = self.nodes.session_node();
         let cache = self.session.cache()?;
-        let is_check_cached = cache.as_ref().is_some_and(|cache| cache.has_node(node));
+        let is_check_cached = cache.as_ref().is_some_and(|cache| cache.is_user_confirmed_on(node));
         if !is_check_cached {
             login.check(&self.session.state().read(), node)?;
             if let Some(mut cache) = cache {
-                cache.add_node(node);
+                cache.confirm_user_on(node);
             }
         }
 
@@ -308,13 +314,12 @@ impl Admitted<'_> {
             Err(refusal) => self.nodes.refused_on(refusal.code),
         });
 
-        // The request has taken effect, but an injected fault replaces its response.
-        if outcome.is_ok()
-            && let Some(code) = self.fault_after
-        {
-            return self.answer_lookup(Err(code.into()));
-        }
-        self.answer_lookup(outcome)
+        // An injected fault may replace the response to a request that has taken effect.
+        let reported_outcome = match self.fault_after {
+            Some(code) if outcome.is_ok() => Err(code.into()),
+            _ => outcome,
+        };
+        self.answer_lookup(reported_outcome)
     }
 
     /// Like [`Admitted::answer`], for a lookup that may precede a change in the same request. A

@@ -151,8 +151,10 @@ impl Admitted<'_> {
     /// Prepares an audit log entry without sanitizing `name`. For a name that a user supplied, call
     /// [`Admitted::prepare_user_event`] instead, which replaces control characters.
     pub(crate) fn prepare_event_with(&self, action: Action, numbers: [u64; 2], name: &str) {
+        // A session has a number only if it is audited.
         let Some(session) = self.session.audit.number else { return };
         self.pending_event.is_written.set(false);
+        // `code` and `nodes` are filled in once the request has been answered.
         self.pending_event.event.replace(Some(Event {
             action,
             code: ReturnCode::SUCCESS,
@@ -192,14 +194,15 @@ impl Admitted<'_> {
     /// Writes the pending event, unless it was already written in the request's transaction.
     pub(super) fn end_event(&self, node_statuses: impl FnOnce() -> Vec<NodeStatus>) {
         let Some(event) = self.pending_event.event.take() else { return };
+        // The event counts toward the next trimming of the log, wherever it is written.
         self.session.cluster.log.written.fetch_add(1, Ordering::Relaxed);
         if self.pending_event.is_written.take() {
             return;
         }
 
         // Write one event for each distinct return code.
-        let nodes = node_statuses();
-        let mut codes: Vec<_> = nodes.iter().map(|status| status.code).collect();
+        let statuses = node_statuses();
+        let mut codes: Vec<_> = statuses.iter().map(|status| status.code).collect();
         codes.sort_unstable_by_key(|code| code.0);
         codes.dedup();
 
@@ -212,7 +215,7 @@ impl Admitted<'_> {
             }
 
             // Ignore any error from writing the event, because logging must not fail the request.
-            let text = event.answered(code, &nodes).encode();
+            let text = event.answered(code, &statuses).encode();
             let _ = self.session.state().add_event_autocommit(self.nodes.now(), &text);
         }
     }
@@ -248,6 +251,7 @@ impl Session {
 
     /// Logs the end of a session whose user is still logged in.
     pub(super) fn log_end(&self) {
+        // A companion shares the login of another session, which logs the end.
         if self.audit.is_companion {
             return;
         }
@@ -259,7 +263,9 @@ impl Session {
             code: ReturnCode::SUCCESS,
             session,
             node: self.node,
+            // A bitmask with only the session's node.
             nodes: 1 << self.node,
+            // An event about a user leaves the second number unused.
             numbers: [type_number(LoginType::of(login.user_type())), 0],
             name: printable(login.name()),
         };

@@ -51,12 +51,12 @@ impl ReadCache {
     }
 
     /// Whether the user is known to exist on `node`.
-    pub fn has_node(&self, node: NodeId) -> bool {
+    pub fn is_user_confirmed_on(&self, node: NodeId) -> bool {
         self.nodes.contains(&node)
     }
 
     /// Records that the user exists on `node`.
-    pub fn add_node(&mut self, node: NodeId) {
+    pub fn confirm_user_on(&mut self, node: NodeId) {
         self.nodes.push(node);
     }
 

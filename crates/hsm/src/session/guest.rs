@@ -36,8 +36,9 @@ impl Cluster {
     /// Same as [`Cluster::session`].
     pub fn guest_session(self: &Arc<Self>) -> Result<Session, StartError> {
         let mut session = self.session()?;
-        let mut key: Box<SealingKey> = Box::new(Zeroizing::new([0; KEY_LENGTH]));
-        session.random.fill_bytes(key.as_mut().as_mut());
+        let mut guest_key: Box<SealingKey> = Box::new(Zeroizing::new([0; KEY_LENGTH]));
+        session.random.fill_bytes(guest_key.as_mut().as_mut());
+        // A guest's requests aren't audited.
         session.audit = AuditSession::default();
 
         // The guest works in an in-memory cluster of its own, and uses the real one only to read
@@ -46,15 +47,16 @@ impl Cluster {
         session.public_keys = Some(real_cluster);
 
         // Use up the handle with `LAST_SERIAL`, so that the guest's handles continue from there.
-        let mut allocator = HandleAllocator::new(&[Handle::new(0, LAST_SERIAL)]);
-        allocator.take(0);
+        let node = 0;
+        let mut allocator = HandleAllocator::new(&[Handle::new(node, LAST_SERIAL)]);
+        allocator.take(node);
 
         let change = session.stores.state_mut().change()?;
         change.put_user(&guest_user())?;
-        allocator.save(&change, &MacKey::new(&key))?;
+        allocator.save(&change, &MacKey::new(&guest_key))?;
         change.commit()?;
 
-        session.login = Some(Login::new(GUEST, UserType::CryptoUser, String::new(), key));
+        session.login = Some(Login::new(GUEST, UserType::CryptoUser, String::new(), guest_key));
         Ok(session)
     }
 }

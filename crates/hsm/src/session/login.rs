@@ -170,14 +170,14 @@ impl Session {
         password: &str,
         is_repeated: bool,
     ) -> Outcome<(Login, Vec<UserRow>)> {
-        let unknown_user = self.nodes().settings().firmware.unknown_user();
+        let unknown_user_code = self.nodes().settings().firmware.unknown_user();
         let node = self.nodes().session_node();
-        let list = users::list(&self.state().read())?;
-        let user = users::intact_rows(&list, node)?
+        let user_list = users::list(&self.state().read())?;
+        let user = users::intact_rows(&user_list, node)?
             .into_iter()
             .find(|row| users::is_named(row, login_type, name))
-            .ok_or(unknown_user)?;
-        let user_type = users::user_type(&user).ok_or(unknown_user)?;
+            .ok_or(unknown_user_code)?;
+        let user_type = users::user_type(&user).ok_or(unknown_user_code)?;
         if user.login_failures >= MAX_LOGIN_FAILURES {
             return Err(Reason::AccountLocked(user.name).into());
         }
@@ -202,10 +202,11 @@ impl Session {
         };
         self.count_login(&user, Password::Correct)?;
 
-        users::check(&list, &cluster_key)?;
+        // Now that the cluster key is known, verify the users' MAC and migrate any old data.
+        users::check(&user_list, &cluster_key)?;
         self.upgrade(&cluster_key)?;
         let login = Login::new(user.id, user_type, user.name, cluster_key);
-        Ok((login, list.rows))
+        Ok((login, user_list.rows))
     }
 
     /// Increments the user's failed login count, or resets it on success. The count is reread
@@ -213,10 +214,10 @@ impl Session {
     /// the account in the meantime.
     ///
     /// Does nothing if the database is read-only, so wrong passwords can't lock an account there.
-    fn count_login(&mut self, user: &UserRow, password: Password) -> Outcome<()> {
+    fn count_login(&mut self, user: &UserRow, verdict: Password) -> Outcome<()> {
         // A successful login has nothing to reset if the failure count is already 0. Reread the
         // count, because other attempts may have failed while this password was being hashed.
-        if password == Password::Correct && login_failures(&self.state().read(), user.id)? == 0 {
+        if verdict == Password::Correct && login_failures(&self.state().read(), user.id)? == 0 {
             return Ok(());
         }
         if !self.state().is_writable() {
@@ -229,7 +230,7 @@ impl Session {
             return Err(Reason::AccountLocked(user.name.clone()).into());
         }
 
-        let new_count = match password {
+        let new_count = match verdict {
             Password::Correct => 0,
             Password::Wrong => failures + 1,
         };

@@ -96,6 +96,8 @@ impl Cluster {
         self.session_with(node, true)
     }
 
+    /// Begins a session on `node`, without a login. A pinned session never fails over to another
+    /// node.
     fn session_with(
         self: &Arc<Self>,
         node: NodeId,

@@ -27,6 +27,8 @@ impl Session {
         Answer::local(self.read_own_keys(label))
     }
 
+    /// Reads the keys that the logged-in crypto user owns or shares, optionally only those with
+    /// `label`.
     fn read_own_keys(&self, label: Option<&str>) -> Outcome<Vec<OwnKey>> {
         let login = self.login_unless_lost()?;
         let nodes = self.nodes();
@@ -48,6 +50,7 @@ impl Session {
                     continue;
                 }
 
+                // A damaged key is still listed, with only its unencrypted columns.
                 let key = open_row(&row, persistence, &login.cluster_key).ok().map(|open| open.key);
                 keys.push(OwnKey { index: row.index, key });
             }

@@ -59,4 +59,11 @@ impl PendingEvent {
     pub fn withdraw(&self) {
         self.event.take();
     }
+
+    /// Discards the audit event if `key` is a session key, because those aren't logged.
+    pub fn withdraw_if_session_key(&self, key: &Key) {
+        if !key.token {
+            self.withdraw();
+        }
+    }
 }

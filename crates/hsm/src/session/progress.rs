@@ -23,24 +23,25 @@ impl Session {
 
     /// Advances simulated time, or sleeps if the clock is real. The progress hook can cancel a
     /// sleep.
-    pub(super) fn wait(&self, what: &str, time: Milliseconds) -> Outcome<()> {
+    pub(super) fn wait(&self, description: &str, duration: Milliseconds) -> Outcome<()> {
         let clock = self.clock();
         let hook = match &self.progress {
             Some(hook) if !clock.is_virtual() => hook,
             _ => {
-                clock.sleep(time);
+                clock.sleep(duration);
                 return Ok(());
             }
         };
 
-        let end = clock.now().saturating_add(time);
+        let end = clock.now().saturating_add(duration);
         let mut is_cancelled = false;
         while !is_cancelled && clock.now() < end {
             let tick = Milliseconds::try_from(TICK.as_millis()).unwrap_or(Milliseconds::MAX);
             clock.sleep(tick.min(end.saturating_sub(clock.now())));
-            is_cancelled = hook(Some(what));
+            is_cancelled = hook(Some(description));
         }
 
+        // Tell the hook that the wait is over.
         hook(None);
         if is_cancelled { Err(cancelled()) } else { Ok(()) }
     }
@@ -49,7 +50,7 @@ impl Session {
     /// If the hook cancels, the thread still runs to completion, and its result is dropped.
     pub(crate) fn compute<T: Send + 'static>(
         &self,
-        what: &str,
+        description: &str,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Outcome<T> {
         let Some(hook) = &self.progress else { return Ok(work()) };
@@ -63,6 +64,7 @@ impl Session {
             let _ = sender.send(result);
         });
 
+        // Call the hook at every tick, and with `None` once the wait is over.
         loop {
             match receiver.recv_timeout(TICK) {
                 Ok(result) => {
@@ -70,12 +72,13 @@ impl Session {
                     return Ok(result);
                 }
                 Err(RecvTimeoutError::Timeout) => {
-                    let is_cancelled = hook(Some(what));
+                    let is_cancelled = hook(Some(description));
                     if is_cancelled {
                         hook(None);
                         return Err(cancelled());
                     }
                 }
+                // The thread has panicked.
                 Err(RecvTimeoutError::Disconnected) => return Err(ReturnCode::INVALID_STATE.into()),
             }
         }

@@ -91,6 +91,7 @@ impl Admitted<'_> {
         }
 
         let open = record::decode(encoded_key)?;
+        // The check value's MAC can't be recomputed without a login, so take it from the row.
         let matches_row = keys::index(&open.key, row.index.check_value.clone()) == row.index;
         if !is_public(&open.key) || !matches_row {
             return None;
@@ -119,7 +120,7 @@ pub(crate) fn update(
     row: &KeyRow,
 ) -> Result<(), store::Error> {
     match copy(key, material, row) {
-        Some(copy) => change.set_copy(key.handle.0, &copy),
+        Some(bytes) => change.set_copy(key.handle.0, &bytes),
         None => change.delete_copy(key.handle.0),
     }
 }
@@ -140,12 +141,12 @@ fn refresh(state: &mut Store, cluster_key: &SealingKey) -> Outcome<()> {
 
     // Avoid taking the lock if there is nothing to do.
     let view = state.read();
-    if view.has_migrated_public_keys()? && corrections(&view, cluster_key)?.is_empty() {
+    if view.has_migrated_public_keys()? && find_corrections(&view, cluster_key)?.is_empty() {
         return Ok(());
     }
 
     state.transact(|change| {
-        for (handle, copy) in corrections(&change.read(), cluster_key)? {
+        for (handle, copy) in find_corrections(&change.read(), cluster_key)? {
             match copy {
                 Some(copy) => change.set_copy(handle, &copy)?,
                 None => change.delete_copy(handle)?,
@@ -159,19 +160,23 @@ fn refresh(state: &mut Store, cluster_key: &SealingKey) -> Outcome<()> {
 
 /// Finds the unencrypted public key copies that are missing or out of date. Returns each key's
 /// handle with the copy to write, or with `None` if its copy should be deleted.
-fn corrections(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<(u64, Option<Vec<u8>>)>> {
-    let mut stored: BTreeMap<_, _> = view.copies()?.into_iter().collect();
+fn find_corrections(
+    view: &View<'_>,
+    cluster_key: &SealingKey,
+) -> Outcome<Vec<(u64, Option<Vec<u8>>)>> {
+    let mut stored_copies: BTreeMap<_, _> = view.copies()?.into_iter().collect();
     let mut corrections = Vec::new();
     for row in view.readable_keys(Class::Public.number())? {
         // A damaged key shouldn't have an unencrypted copy, so treat a decryption error as `None`.
         let open = keys::open_row(&row, Persistence::Token, cluster_key).ok();
-        let expected = open.and_then(|open| copy(&open.key, &open.material, &row));
-        if stored.remove(&row.index.handle) != expected {
-            corrections.push((row.index.handle, expected));
+        let expected_copy = open.and_then(|open| copy(&open.key, &open.material, &row));
+        let stored_copy = stored_copies.remove(&row.index.handle);
+        if stored_copy != expected_copy {
+            corrections.push((row.index.handle, expected_copy));
         }
     }
 
     // The remaining copies belong to no key.
-    corrections.extend(stored.into_keys().map(|handle| (handle, None)));
+    corrections.extend(stored_copies.into_keys().map(|handle| (handle, None)));
     Ok(corrections)
 }

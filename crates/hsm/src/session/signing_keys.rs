@@ -23,16 +23,20 @@ impl SigningKeys {
         private_key: &[u8],
         engine: Engine,
     ) -> Result<&SigningKey, Error> {
-        let cached_key = self.0.remove(&handle).filter(|key| key.is(private_key));
-        if self.0.len() == LIMIT {
-            self.0.clear();
+        let Self(cache) = self;
+
+        // Take the entry out, and put it back at the end, so that it never counts toward the limit.
+        let cached_key = cache.remove(&handle).filter(|key| key.is(private_key));
+        let is_full = cache.len() == LIMIT;
+        if is_full {
+            cache.clear();
         }
 
         let key = match cached_key {
             Some(key) => key,
             None => engine.open(private_key)?,
         };
-        Ok(self.0.entry(handle).insert_entry(key).into_mut())
+        Ok(cache.entry(handle).insert_entry(key).into_mut())
     }
 
     /// Evicts a key that has been deleted.

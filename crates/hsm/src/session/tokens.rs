@@ -111,6 +111,7 @@ impl Session {
         }
     }
 
+    /// Deletes the quorum tokens that were requested in `sessions`. Does nothing without a login.
     fn delete_tokens_of(&mut self, sessions: &[SessionId]) -> Result<(), store::Error> {
         let Some(login) = &self.login else { return Ok(()) };
         if sessions.is_empty() {

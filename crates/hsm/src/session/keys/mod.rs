@@ -253,6 +253,7 @@ impl Admitted<'_> {
         }
 
         let Some((row, persistence)) = self.session.key_row(handle)? else {
+            // A session without a login finds the cluster's public keys in a separate store.
             return Ok(self.public_key_of_guest(handle)?.ok_or(ReturnCode::INVALID_HANDLE)?);
         };
         let is_visible = viewer.can_see(row.index.class, row.index.owner, &row.index.shared_with);
