@@ -14,37 +14,42 @@ impl Session {
     /// Fails with 0xa0 (not logged in) if this session has no login.
     pub fn take_public_keys(&mut self, other: &mut Self) -> Answer<()> {
         Answer::of(|| {
-            let to = self.logged_in()?;
+            let recipient = self.logged_in()?;
             // If the login of `other` has ended, its session keys are gone and there is nothing to
             // move. If checking that login fails with an error, move the keys anyway, because they
             // exist only in memory and a logout would destroy them.
-            let login_status = other.begin_without_fault().login_status().into_result();
-            let has_ended = login_status.is_ok_and(|user_type| user_type.is_none());
-            if has_ended || other.user().is_none() {
+            if other.has_login_ended() {
                 return Ok(());
             }
 
-            let from = other.logged_in()?;
-            let source = from.stores.session_keys_mut().change()?;
-            let target = to.stores.session_keys_mut().change()?;
+            let donor = other.logged_in()?;
+            let donor_change = donor.stores.session_keys_mut().change()?;
+            let recipient_change = recipient.stores.session_keys_mut().change()?;
 
-            for row in source.read().rows_of_keys(&KeySearch::default())? {
+            for row in donor_change.read().rows_of_keys(&KeySearch::default())? {
                 let OpenKey { mut key, material } =
-                    keys::open_row(&row, Persistence::Session, &from.login.cluster_key)?;
+                    keys::open_row(&row, Persistence::Session, &donor.login.cluster_key)?;
                 if key.booleans.has(Attribute::Private) {
                     continue;
                 }
 
-                key.owner = to.login.user;
-                let new_row = keys::to_row(&key, &material, &to.login.cluster_key, to.random)?;
-                target.insert_key(&new_row)?;
-                source.delete_key(key.handle.0)?;
-                from.login.signing_keys.forget(key.handle);
+                key.owner = recipient.login.user;
+                let new_row =
+                    keys::to_row(&key, &material, &recipient.login.cluster_key, recipient.random)?;
+                recipient_change.insert_key(&new_row)?;
+                donor_change.delete_key(key.handle.0)?;
+                donor.login.signing_keys.forget(key.handle);
             }
 
-            target.commit()?;
-            Ok(source.commit()?)
+            recipient_change.commit()?;
+            Ok(donor_change.commit()?)
         })
+    }
+
+    /// Whether the session is known to have no login. An error in checking it doesn't count.
+    fn has_login_ended(&mut self) -> bool {
+        let user_type = self.begin_without_fault().login_status().into_result();
+        matches!(user_type, Ok(None)) || self.user().is_none()
     }
 }
 

@@ -42,11 +42,13 @@ impl Admitted<'_> {
         Answer::local(self.partition())
     }
 
+    /// Returns the limits on users and keys, and how much of each is in use.
     fn partition(&self) -> Outcome<PartitionInformation> {
         self.check()?;
         let state = self.session.state().read();
         let users = u32::try_from(state.users()?.len()).unwrap_or(u32::MAX);
         let max_keys = match self.nodes.settings().max_keys {
+            // No limit is configured, so the HSM type determines it.
             MAX_KEYS_OF_TYPE => {
                 let (quota, _asymmetric_quota) = hsm_type::read(&state)?.room_for_keys();
                 quota

@@ -34,15 +34,15 @@ pub enum Entry {
 /// # Errors
 /// If the database can't be read.
 pub fn read(view: &View<'_>, reader: Option<&KeyReader>) -> Result<Vec<Entry>, Error> {
-    let key = reader.map(|reader| &*reader.0);
+    let cluster_key = reader.map(|reader| &*reader.0);
     let users: BTreeSet<_> = view.user_rows()?.iter().map(|row| row.id).collect();
 
     let mut entries = objects(view, Collection::Public, None)?;
     for user in users {
-        entries.extend(objects(view, Collection::Private(user), key)?);
+        entries.extend(objects(view, Collection::Private(user), cluster_key)?);
     }
 
-    entries.extend(quorum_values(view, key)?);
+    entries.extend(quorum_values(view, cluster_key)?);
     entries.extend(mutual_tls_settings(view)?);
 
     for subject in [CUSTOMER_ROOT, CLUSTER_BY_CUSTOMER] {
@@ -53,6 +53,7 @@ pub fn read(view: &View<'_>, reader: Option<&KeyReader>) -> Result<Vec<Entry>, E
     Ok(entries)
 }
 
+/// Returns an entry for each object in `collection`, or reports the collection as unreadable.
 fn objects(
     view: &View<'_>,
     collection: Collection,
@@ -69,9 +70,10 @@ fn objects(
     Ok(objects.all.into_iter().map(|object| Entry::Object(object, owner)).collect())
 }
 
-fn quorum_values(view: &View<'_>, key: Option<&SealingKey>) -> Result<Vec<Entry>, Error> {
-    let values = match key {
-        Some(key) => m_values(view, key),
+/// Returns the officers' quorum sizes. Without the cluster key, reads their unencrypted copy.
+fn quorum_values(view: &View<'_>, cluster_key: Option<&SealingKey>) -> Result<Vec<Entry>, Error> {
+    let values = match cluster_key {
+        Some(cluster_key) => m_values(view, cluster_key),
         None => published_m_values(view),
     };
     let Ok([user, quorum, cluster]) = values else { return unreadable(view, M_VALUES_RECORD) };

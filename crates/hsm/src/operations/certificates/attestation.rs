@@ -44,9 +44,9 @@ impl Admitted<'_> {
         let size = data.len().to_be_bytes();
 
         let mut verdicts = Vec::new();
-        for answer in [size.as_slice(), data.as_slice()] {
+        for attested_bytes in [size.as_slice(), data.as_slice()] {
             // Any error counts as a failed check, as in `attest_key_pair`.
-            let passed = self.attest(answer).unwrap_or(false);
+            let passed = self.attest(attested_bytes).unwrap_or(false);
             verdicts.push(passed);
             if !passed {
                 break;

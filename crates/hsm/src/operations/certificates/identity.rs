@@ -42,6 +42,10 @@ pub(crate) enum Holder {
 }
 
 impl Holder {
+    fn issued_by(self, issuer: Self) -> SubjectAndIssuer {
+        SubjectAndIssuer { subject: self, issuer }
+    }
+
     /// Returns the name of the database record that stores this holder's private key.
     fn record(self) -> String {
         match self {
@@ -80,19 +84,23 @@ pub(crate) fn stored_certificate(subject: u32) -> String {
     format!("certificate {subject}")
 }
 
-type SubjectAndIssuer = (Holder, Holder);
+#[derive(Clone, Copy)]
+struct SubjectAndIssuer {
+    subject: Holder,
+    issuer: Holder,
+}
 
 impl Admitted<'_> {
     /// Returns the subject and issuer of the certificate that `getCert -s` selects with this
     /// number, or `None` if the number is unknown. A node is always the session's node.
-    fn subject_and_issuer(&self, subject: u32) -> Option<SubjectAndIssuer> {
+    fn subject_and_issuer(&self, number: u32) -> Option<SubjectAndIssuer> {
         let node = Holder::Node(self.nodes.session_node());
-        Some(match subject {
-            MANUFACTURER_ROOT => (Holder::Manufacturer, Holder::Manufacturer),
-            NODE_HARDWARE => (node, Holder::Manufacturer),
-            CUSTOMER_ROOT => (Holder::Customer, Holder::Customer),
-            CLUSTER_BY_CUSTOMER => (Holder::Cluster, Holder::Customer),
-            CLUSTER_BY_NODE => (Holder::Cluster, node),
+        Some(match number {
+            MANUFACTURER_ROOT => Holder::Manufacturer.issued_by(Holder::Manufacturer),
+            NODE_HARDWARE => node.issued_by(Holder::Manufacturer),
+            CUSTOMER_ROOT => Holder::Customer.issued_by(Holder::Customer),
+            CLUSTER_BY_CUSTOMER => Holder::Cluster.issued_by(Holder::Customer),
+            CLUSTER_BY_NODE => Holder::Cluster.issued_by(node),
             _ => return None,
         })
     }
@@ -138,6 +146,7 @@ impl Admitted<'_> {
         self.answering_everywhere(|hsm| {
             hsm.check()?;
             if hsm.login()?.user_type() != UserType::PrecryptoOfficer {
+                // Fails unless a crypto officer is logged in.
                 hsm.officer()?;
             }
 
@@ -160,7 +169,7 @@ impl Admitted<'_> {
 
     /// Whether `der` certifies the cluster's key, and was issued by the customer's root.
     fn is_cluster_certificate(&mut self, der: &[u8]) -> Outcome<bool> {
-        let root = self.certificate((Holder::Customer, Holder::Customer))?;
+        let root = self.certificate(Holder::Customer.issued_by(Holder::Customer))?;
         let expected_key = rsa::public_key_of(&self.identity_key(Holder::Cluster)?)?;
         let has_expected_key = certificate::public_key(der).is_ok_and(|key| key == expected_key);
         Ok(has_expected_key && certificate::is_chain(&[&root, der]))
@@ -182,16 +191,22 @@ impl Admitted<'_> {
     pub(crate) fn manufacturer_chain(&mut self) -> Outcome<[Vec<u8>; 3]> {
         let node = Holder::Node(self.nodes.session_node());
         Ok([
-            self.certificate((Holder::Manufacturer, Holder::Manufacturer))?,
-            self.certificate((node, Holder::Manufacturer))?,
-            self.certificate((Holder::Cluster, node))?,
+            self.certificate(Holder::Manufacturer.issued_by(Holder::Manufacturer))?,
+            self.certificate(node.issued_by(Holder::Manufacturer))?,
+            self.certificate(Holder::Cluster.issued_by(node))?,
         ])
     }
 
     /// Issues a certificate, unless the customer is its issuer and has stored one.
-    fn certificate(&mut self, (subject, issuer): SubjectAndIssuer) -> Outcome<Vec<u8>> {
-        let number = if subject == Holder::Customer { CUSTOMER_ROOT } else { CLUSTER_BY_CUSTOMER };
-        let stored = self.session.state().read().blob(&stored_certificate(number))?;
+    fn certificate(&mut self, parties: SubjectAndIssuer) -> Outcome<Vec<u8>> {
+        let SubjectAndIssuer { subject, issuer } = parties;
+
+        // The customer issues two certificates: its own root, and the cluster's.
+        let record_name = match subject {
+            Holder::Customer => stored_certificate(CUSTOMER_ROOT),
+            _ => stored_certificate(CLUSTER_BY_CUSTOMER),
+        };
+        let stored = self.session.state().read().blob(&record_name)?;
         if issuer == Holder::Customer
             && let Some(der) = stored
         {
@@ -216,29 +231,35 @@ impl Admitted<'_> {
     /// The key is stored unencrypted, because it protects nothing and certificates must be
     /// available without a login.
     pub(crate) fn identity_key(&mut self, holder: Holder) -> Outcome<Zeroizing<Vec<u8>>> {
-        let record = holder.record();
-        let engine = self.session.engine();
-        if let Some(stored) = self.session.state().read().blob(&record)? {
+        let record_name = holder.record();
+
+        if let Some(stored_key) = self.session.state().read().blob(&record_name)? {
             // The stored key may be encrypted under the cluster key, if it dates from database
             // format 1 or was written by an older kmu that still has the database open. The cluster
             // key needs a login, so without one, only a plaintext key can be used.
             return match self.session.login() {
-                Ok(login) => Ok(open_identity(&record, stored, &login.cluster_key)),
-                Err(_) if rsa::public_key_of(&stored).is_ok() => Ok(Zeroizing::new(stored)),
+                Ok(login) => Ok(open_identity(&record_name, stored_key, &login.cluster_key)),
+                Err(_) if rsa::public_key_of(&stored_key).is_ok() => Ok(Zeroizing::new(stored_key)),
                 Err(refusal) => Err(refusal),
             };
         }
 
-        let (_, state, random) = self.session.with_optional_login();
+        self.generate_identity_key(&record_name)
+    }
+
+    /// Generates an identity key, stores it as `record_name`, and returns the stored key.
+    fn generate_identity_key(&mut self, record_name: &str) -> Outcome<Zeroizing<Vec<u8>>> {
+        let engine = self.session.engine();
+        let (_login, state, random) = self.session.with_optional_login();
         let generated = engine.generate_rsa(KEY_BITS, KEY_EXPONENT, random)?.der;
         let change = state.change()?;
 
         // If another process stored a key in the meantime, use that one.
-        if let Some(earlier) = change.read().blob(&record)? {
+        if let Some(earlier) = change.read().blob(record_name)? {
             return Ok(Zeroizing::new(earlier));
         }
 
-        change.set_blob(&record, &generated)?;
+        change.set_blob(record_name, &generated)?;
         change.commit()?;
         Ok(generated)
     }

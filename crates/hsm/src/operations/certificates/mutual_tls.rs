@@ -70,7 +70,8 @@ impl MutualTls {
     /// and whether it is new to the node.
     fn register(&mut self, chain: String, node: NodeId) -> Outcome<Edited<(u8, bool)>> {
         if let Some(anchor) = self.anchors.iter_mut().find(|anchor| anchor.certificate == chain) {
-            // Registering the anchor on one more node continues a change that is already approved.
+            // An anchor is wanted from its first registration until its first removal. Adding it to
+            // one more node during that time continues a change that is already approved.
             let needs_approval = !anchor.is_wanted;
             anchor.is_wanted = true;
 
@@ -88,7 +89,8 @@ impl MutualTls {
             nodes: vec![node],
             is_wanted: true,
         });
-        Ok(Edited { value: (reference, true), needs_approval: true })
+        let is_new_to_node = true;
+        Ok(Edited { value: (reference, is_new_to_node), needs_approval: true })
     }
 
     fn unused_reference(&self) -> Option<u8> {
@@ -110,11 +112,13 @@ impl MutualTls {
         let needs_approval = anchor.is_wanted;
         anchor.is_wanted = false;
 
-        if self.is_enforced && self.anchors.iter().all(|anchor| !anchor.is_wanted) {
+        let was_last_anchor = self.anchors.iter().all(|anchor| !anchor.is_wanted);
+        if self.is_enforced && was_last_anchor {
             let reason = "then no client could connect: end the enforcement of mutual TLS first";
             return Err(Refusal::explained(ReturnCode::INVALID_STATE, reason.into()));
         }
 
+        // Forget the anchor once the last node has dropped it.
         self.anchors.retain(|anchor| !anchor.nodes.is_empty());
         Ok(Edited { value: was_on_node, needs_approval })
     }
@@ -135,15 +139,18 @@ impl ClientCertificate {
 
     /// Whether the certificate chains to `anchor`. Returns false if the anchor can't be parsed.
     fn chains_to(&self, anchor: &TrustAnchor) -> bool {
-        let Ok(anchors) = pem::read_certificates(anchor.certificate.as_bytes()) else {
+        let Ok(anchor_chain) = pem::read_certificates(anchor.certificate.as_bytes()) else {
             return false;
         };
+        // A parsed chain is never empty, and starts with the anchor's own certificate.
+        let anchor_certificate = anchor_chain[0].as_slice();
+        let Self(client_chain) = self;
 
         // The anchor may have issued any certificate in the client's chain, so try each prefix.
         // `is_chain` expects the issuers first.
-        (1..=self.0.len()).any(|length| {
-            let mut chain = vec![anchors[0].as_slice()];
-            chain.extend(self.0[..length].iter().rev().map(Vec::as_slice));
+        (1..=client_chain.len()).any(|length| {
+            let mut chain = vec![anchor_certificate];
+            chain.extend(client_chain[..length].iter().rev().map(Vec::as_slice));
             certificate::is_chain(&chain)
         })
     }
@@ -283,6 +290,7 @@ fn read_chain(text: &str) -> Outcome<String> {
 
     let no_certificate = |_| invalid("the file has no valid certificate in PEM");
     let chain = pem::read_certificates(text.as_bytes()).map_err(no_certificate)?;
+    // A parsed chain is never empty, and starts with the anchor's own certificate.
     let key = certificate::public_key(&chain[0]).map_err(no_certificate)?;
     if !is_allowed_anchor_key(&key) {
         return Err(invalid(

@@ -206,6 +206,7 @@ impl Admitted<'_> {
 
             // Decode only the requested object.
             let mut objects = record::attributes(&record).ok_or(ReturnCode::RECORD_DAMAGED)?;
+            // This entry is the collection's handle counter, not an object.
             objects.remove(&LAST_HANDLE_TAG);
             let encoded = objects
                 .into_values()
@@ -218,23 +219,24 @@ impl Admitted<'_> {
     /// Returns a collection's serialized objects. They are cached, because programs read an
     /// object's attributes one at a time.
     fn read_collection(&self, collection: Collection) -> Outcome<Arc<Zeroizing<Vec<u8>>>> {
-        let key = match collection {
+        let sealing_key = match collection {
             Collection::Public => None,
             Collection::Private(owner) => Some(self.private_objects_key(owner)?),
         };
 
-        let start = Handle(collection.start());
+        // The cache identifies a collection by the base value of its handles.
+        let base_handle = Handle(collection.start());
         let cache = self.session.cache()?;
         if let Some(cache) = &cache
-            && let Some(record) = cache.certificates(start)
+            && let Some(record) = cache.certificates(base_handle)
         {
             return Ok(record);
         }
 
-        let record = collection.read(&self.session.state().read(), key)?;
+        let record = collection.read(&self.session.state().read(), sealing_key)?;
         let record = Arc::new(record.ok_or(ReturnCode::INVALID_HANDLE)?);
         if let Some(mut cache) = cache {
-            cache.set_certificates(start, &record);
+            cache.set_certificates(base_handle, &record);
         }
         Ok(record)
     }
@@ -246,6 +248,7 @@ impl Admitted<'_> {
             return Err(ReturnCode::INVALID_HANDLE.into());
         }
 
+        // Unlike the check above, this also verifies that the user still exists.
         let login = self.login()?;
         if login.user_type() != UserType::CryptoUser || login.user != owner {
             return Err(ReturnCode::INVALID_HANDLE.into());
@@ -288,6 +291,7 @@ impl Admitted<'_> {
         handle: Handle,
         attributes: &[(AttributeNumber, &[u8])],
     ) -> Answer<()> {
+        // Only certificates are audited. The event has one handle, and lists the attributes.
         if let Collection::Public = Collection::of(handle) {
             let numbers: Vec<_> = attributes.iter().map(|(number, _)| number.to_string()).collect();
             self.prepare_event_with(Action::ChangeCertificate, [handle.0, 0], &numbers.join(" "));
@@ -313,6 +317,7 @@ impl Admitted<'_> {
     /// (use not permitted) if its DESTROYABLE attribute is false. Deleting a private object
     /// requires a logged-in crypto user.
     pub fn delete_certificate(&mut self, handle: Handle) -> Answer<()> {
+        // Only certificates are audited.
         if let Collection::Public = Collection::of(handle) {
             self.prepare_audit_event(Action::DeleteCertificate, handle);
         }
@@ -345,34 +350,37 @@ impl Admitted<'_> {
         }
 
         let now = self.nodes.now();
-        let nodes = self.nodes.everywhere(ReturnCode::SUCCESS);
+        let statuses = self.nodes.everywhere(ReturnCode::SUCCESS);
         let node = self.nodes.session_node();
         let (login, state, random) = self.session.with_optional_login();
 
         // Only private objects have an owner, and are encrypted.
-        let owner = match collection {
+        let owner_login = match collection {
             Collection::Private(_) => login,
             Collection::Public => None,
         };
 
-        let key = owner.map(|login| &*login.cluster_key);
-        if let Some(owner) = owner {
-            state.prefetch(&[owner.query(node)]);
+        let sealing_key = owner_login.map(|login| &*login.cluster_key);
+        if let Some(owner_login) = owner_login {
+            state.prefetch(&[owner_login.query(node)]);
         }
 
         state.transact(|change| {
             // Recheck the login: an officer may have deleted the user, along with the user's
             // objects.
-            if let Some(owner) = owner {
-                owner.check(&change.read(), node)?;
+            if let Some(owner_login) = owner_login {
+                owner_login.check(&change.read(), node)?;
             }
 
-            let mut certificates = collection.load(&change.read(), key)?;
+            let mut certificates = collection.load(&change.read(), sealing_key)?;
             let handle = edit(&mut certificates)?;
-            change.set_blob(&collection.name(), &collection.encode(&certificates, key, random)?)?;
+            change.set_blob(
+                &collection.name(),
+                &collection.encode(&certificates, sealing_key, random)?,
+            )?;
 
             self.pending_event.set_handle(handle);
-            self.pending_event.write(&change, now, &nodes)?;
+            self.pending_event.write(&change, now, &statuses)?;
             change.commit()?;
             Ok(handle)
         })

@@ -4,16 +4,16 @@ use crate::cluster::hsm_type;
 use crate::store::View;
 use crate::types::{Class, Key, MAX_KEYS, MAX_KEYS_OF_TYPE, Outcome, ReturnCode};
 
-/// Checks that adding the `new` keys to the key store `stored` wouldn't exceed `max_keys`. If no
-/// limit is configured, uses the quota of the HSM type, which is read from `state`.
+/// Checks that adding `new_keys` to `key_store` wouldn't exceed `max_keys`. If no
+/// limit is configured, uses the quota of the HSM type, which is read from `cluster_state`.
 pub(crate) fn check_capacity<'a>(
-    stored: &View<'_>,
-    state: &View<'_>,
-    new: impl Iterator<Item = &'a Key>,
+    key_store: &View<'_>,
+    cluster_state: &View<'_>,
+    new_keys: impl Iterator<Item = &'a Key>,
     max_keys: u64,
 ) -> Outcome<()> {
     let mut added = KeyCount::default();
-    for key in new {
+    for key in new_keys {
         added.add(key.class.number(), 1);
     }
     if added.all == 0 {
@@ -21,16 +21,25 @@ pub(crate) fn check_capacity<'a>(
     }
 
     let mut total = added;
-    for (class, count) in stored.keys_by_class()? {
+    for (class, count) in key_store.keys_by_class()? {
         total.add(class, count);
     }
 
     let has_capacity = if max_keys == MAX_KEYS_OF_TYPE {
-        fits_hsm_type(state, total, added)?
+        fits_hsm_type(cluster_state, total, added)?
     } else {
         total.all <= max_keys
     };
     if has_capacity { Ok(()) } else { Err(ReturnCode::KEY_STORE_FULL.into()) }
+}
+
+/// Like [`check_capacity`], for keys that are stored in the cluster's own database.
+pub(crate) fn check_token_capacity<'a>(
+    cluster_state: &View<'_>,
+    new_keys: impl Iterator<Item = &'a Key>,
+    max_keys: u64,
+) -> Outcome<()> {
+    check_capacity(cluster_state, cluster_state, new_keys, max_keys)
 }
 
 /// Whether the `total` number of keys, which includes those `added`, is within the HSM's quotas.

@@ -143,14 +143,12 @@ impl Admitted<'_> {
         // hsm1.medium doesn't allow DERIVE on an RSA key. The key's type isn't known yet, so keep
         // the result for later.
         let enables_derive = attribute == Attribute::Derive && value;
-        let rsa_check = if enables_derive { self.check_not_hsm1() } else { Ok(()) };
+        let outcome_if_rsa = if enables_derive { self.check_not_hsm1() } else { Ok(()) };
 
         self.change_key(Action::Modify, handle, open_key, |key| {
             check_modifiable(key)?;
-            if key.key_type == KeyType::Rsa
-                && let Err(refusal) = &rsa_check
-            {
-                return Err(refusal.clone());
+            if key.key_type == KeyType::Rsa {
+                outcome_if_rsa.clone()?;
             }
 
             // Once set, WRAP_WITH_TRUSTED can't be cleared. Otherwise, the owner could remove the

@@ -49,6 +49,7 @@ impl Admitted<'_> {
         // Discard cached query results, which may be stale.
         self.session.state().forget();
         self.session.state().prefetch(&[Query::Key(handle.0)]);
+        // Fails unless a crypto user is logged in.
         self.user()?;
 
         // Take the snapshots before the check, so that any change after it is noticed. Only the
@@ -99,12 +100,15 @@ impl Admitted<'_> {
 
     /// Deletes a session key. Returns false if its row is no longer the `expected` one.
     fn delete_session_key(&mut self, handle: Handle, expected: &RowSnapshot) -> Outcome<bool> {
+        // Requests on session keys aren't logged.
         self.pending_event.withdraw();
         self.nodes.check_writable()?;
         let LoggedIn { login, stores, .. } = self.session.logged_in()?;
         login.signing_keys.forget(handle);
 
-        if !tokens::has_token(&stores.state().read(), &login.cluster_key, handle)? {
+        let has_quorum_tokens =
+            tokens::has_token(&stores.state().read(), &login.cluster_key, handle)?;
+        if !has_quorum_tokens {
             let change = stores.session_keys_mut().change()?;
             if RowSnapshot::read(&change.read(), handle)? != *expected {
                 return Ok(false);

@@ -3,7 +3,7 @@
 
 use zeroize::Zeroizing;
 
-use crate::operations::keys::capacity::check_capacity;
+use crate::operations::keys::capacity::check_token_capacity;
 use crate::session::logged_in::LoggedIn;
 use crate::session::{Admitted, keys, public_keys, tokens};
 use crate::store::{Change, KeyRow, Query, View};
@@ -70,6 +70,7 @@ impl Admitted<'_> {
         modify: impl Fn(&mut Key) -> Outcome<()>,
         check: impl Fn(&View<'_>, &Key) -> Outcome<()>,
     ) -> Outcome<((), Vec<NodeStatus>)> {
+        // Start over whenever someone else changes the key between the read and the write.
         loop {
             let edit = self.prepare_edit(action, handle, &open, &modify)?;
             // Skip the write if the edit changed nothing. This happens when a request is sent to
@@ -107,18 +108,16 @@ impl Admitted<'_> {
 
         let mut after = before.clone();
         let outcome = modify(&mut after);
-        // Requests on session keys aren't logged, even if they fail.
-        if !after.token {
-            self.pending_event.withdraw();
-        }
+        // Requests on session keys aren't logged even if they fail, so do this before returning.
+        self.pending_event.withdraw_if_session_key(&after);
         outcome?;
 
         if after.token {
             self.nodes.check_writable()?;
-        }
-        // A new token key starts to synchronize to the other nodes now.
-        if after.token && !before.token {
-            after.created = self.nodes.now();
+            if !before.token {
+                // A new token key starts to synchronize to the other nodes now.
+                after.created = self.nodes.now();
+            }
         }
 
         let nodes = if before.token {
@@ -205,7 +204,7 @@ impl Admitted<'_> {
 
             let state = cluster_change.read();
             login.check(&state, node)?;
-            check_capacity(&state, &state, std::iter::once(key), self.nodes.settings().max_keys)?;
+            check_token_capacity(&state, std::iter::once(key), self.nodes.settings().max_keys)?;
             // Another process may have given the same ID to a different key in the meantime.
             if needs_unique_id && keys::id_is_taken(&state, key)? {
                 return Err(ReturnCode::DUPLICATE_KEY_ID.into());

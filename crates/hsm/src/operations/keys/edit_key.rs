@@ -41,6 +41,7 @@ impl Admitted<'_> {
             Ok(template) => edit(key, &template),
             Err(error) => {
                 caller_error.set(Some(error));
+                // This code aborts the edit. The caller gets its own error instead.
                 Err(ReturnCode::ATTRIBUTE_READ_ONLY.into())
             }
         });
@@ -61,15 +62,15 @@ impl Admitted<'_> {
     pub fn copy_key(&mut self, handle: Handle, template: &KeyTemplate) -> Answer<Handle> {
         self.prepare_new_key_event(Action::Create, template.token);
         self.answering(|hsm| {
-            let mut open = hsm.open_own_key(handle)?;
-            let before = open.key.clone();
-            apply(&mut open.key, template)?;
-            if !before.is_modifiable() && open.key != before {
+            let mut copy = hsm.open_own_key(handle)?;
+            let original = copy.key.clone();
+            apply(&mut copy.key, template)?;
+            if !original.is_modifiable() && copy.key != original {
                 return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
             }
 
-            open.key.token = template.token;
-            hsm.create_key(open)
+            copy.key.token = template.token;
+            hsm.create_key(copy)
         })
     }
 
@@ -101,6 +102,7 @@ fn apply(key: &mut Key, template: &KeyTemplate) -> Outcome<()> {
         return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
     }
 
+    // Take the template's boolean attributes, except for the read-only ones.
     key.booleans = new;
     for attribute in READ_ONLY {
         key.booleans = key.booleans.with(attribute, old.has(attribute));

@@ -157,20 +157,24 @@ impl Admitted<'_> {
         })
     }
 
+    /// Generates a key pair and stores both halves. Returns their handles and each node's status.
     pub(crate) fn generate_and_store_pair(
         &mut self,
         kind: PairKind,
-        public: &KeyTemplate,
-        private: &KeyTemplate,
+        public_template: &KeyTemplate,
+        private_template: &KeyTemplate,
     ) -> Outcome<(KeyPair, Vec<NodeStatus>)> {
-        self.prepare_new_key_event(Action::GeneratePair, public.token || private.token);
+        self.prepare_new_key_event(
+            Action::GeneratePair,
+            public_template.token || private_template.token,
+        );
         self.check_crypto_user()?;
         kind.check_policy(self.fips_mode())?;
-        let owner = self.check_template(private)?;
+        let owner = self.check_template(private_template)?;
 
         let pair = self.generate_pair_material(kind)?;
-        let public_key = new_key::public(public, owner, Origin::Generated, &pair.public);
-        let private_key = new_key::private(private, owner, Origin::Generated, pair);
+        let public_key = new_key::public(public_template, owner, Origin::Generated, &pair.public);
+        let private_key = new_key::private(private_template, owner, Origin::Generated, pair);
         self.create_pair(public_key, private_key)
     }
 
@@ -208,6 +212,8 @@ impl Admitted<'_> {
         Ok(pair?)
     }
 
+    /// Generates and stores a secret key of `length` bytes. Returns its handle and each node's
+    /// status.
     pub(crate) fn generate_and_store_secret(
         &mut self,
         key_type: KeyType,

@@ -135,13 +135,9 @@ impl Admitted<'_> {
             return (ExportStep::Wrap, Answer { status: answer.status, value: None });
         };
 
-        let attribute =
-            if class == Class::Private { Attribute::Decrypt } else { Attribute::Unwrap };
         let unwrapped = match host_key {
             Some(key) => self.unwrap_transport(key, &wrapped),
-            None => self
-                .transport_key(wrapping_key, attribute, &mut permit)
-                .and_then(|key| self.unwrap_transport(&key, &wrapped)),
+            None => self.unwrap_outgoing(class, &wrapped, wrapping_key, &mut permit),
         };
         (ExportStep::Unwrap, Answer::local(unwrapped))
     }
@@ -164,6 +160,7 @@ impl Admitted<'_> {
         Ok(open.material.to_vec())
     }
 
+    /// Stores plaintext key material as a new key. A private or secret key is audited as an unwrap.
     pub(crate) fn store_material(
         &mut self,
         material: KeyMaterial,
@@ -177,7 +174,7 @@ impl Admitted<'_> {
         self.prepare_new_key_event(action, template.token);
         let owner = self.check_template(template)?;
 
-        let new = match material {
+        let imported = match material {
             KeyMaterial::Public(key) => {
                 self.check_curve(&key)?;
                 new_key::public(template, owner, Origin::Imported, &key)
@@ -189,7 +186,7 @@ impl Admitted<'_> {
                 self.new_secret(key_type, bytes, template, owner)?
             }
         };
-        self.create_key(new)
+        self.create_key(imported)
     }
 
     /// Checks that the HSMs support the key's curve. AWS supports Ed25519 only with Client SDK 5,
@@ -203,25 +200,27 @@ impl Admitted<'_> {
         Ok(self.nodes.settings().vendor.check_curve(key)?)
     }
 
+    /// Wraps the key to import, with the client's copy of the wrapping key if there is one.
     fn wrap_for_transport(
         &mut self,
         request: &ImportKey,
         permit: &mut QuorumPermit,
     ) -> Outcome<Vec<u8>> {
-        let (plaintext, attribute) = match &request.incoming {
+        let (plaintext, required_usage) = match &request.incoming {
             Incoming::Symmetric(_, plaintext) => (plaintext, Attribute::Wrap),
             Incoming::Private(plaintext) => (plaintext, Attribute::Encrypt),
         };
 
-        let key = match &request.host_key {
-            Some(key) => key.clone(),
-            None => self.transport_key(request.wrapping_key, attribute, permit)?,
+        let transport_key = match &request.host_key {
+            Some(transport_key) => transport_key.clone(),
+            None => self.transport_key(request.wrapping_key, required_usage, permit)?,
         };
 
         self.redeem(permit)?;
-        self.wrap_transport(&key, plaintext)
+        self.wrap_transport(&transport_key, plaintext)
     }
 
+    /// Unwraps the result of [`Self::wrap_for_transport`], and stores it as a key of `owner`.
     fn unwrap_incoming(
         &mut self,
         request: &ImportKey,
@@ -229,24 +228,24 @@ impl Admitted<'_> {
         wrapped: &[u8],
         permit: &mut QuorumPermit,
     ) -> Outcome<(Handle, Vec<NodeStatus>)> {
-        let key = self.transport_key(request.wrapping_key, Attribute::Unwrap, permit)?;
+        let transport_key = self.transport_key(request.wrapping_key, Attribute::Unwrap, permit)?;
         self.redeem(permit)?;
-        let plaintext = self.unwrap_transport(&key, wrapped)?;
+        let plaintext = self.unwrap_transport(&transport_key, wrapped)?;
 
-        let new = match &request.incoming {
-            Incoming::Symmetric(number, _) => {
-                let key_type = secret_type(*number)?;
+        let imported = match &request.incoming {
+            Incoming::Symmetric(type_number, _) => {
+                let key_type = secret_type(*type_number)?;
                 let template = self.template(&request.options, Class::Secret, key_type);
                 self.new_secret(key_type, plaintext, &template, owner)?
             }
             Incoming::Private(_) => {
-                let key = PrivateKey::from_der(&plaintext)?;
-                let key_type = new_key::key_type(&key.public);
+                let private_key = PrivateKey::from_der(&plaintext)?;
+                let key_type = new_key::key_type(&private_key.public);
                 let template = self.template(&request.options, Class::Private, key_type);
-                self.new_private(key, &template, owner)?
+                self.new_private(private_key, &template, owner)?
             }
         };
-        self.create_key(new)
+        self.create_key(imported)
     }
 
     /// Builds an imported secret key, after checking that the length is valid for its type.
@@ -277,16 +276,30 @@ impl Admitted<'_> {
         Ok(new)
     }
 
+    /// Wraps the key `handle` for export. Returns its class and the wrapped bytes.
     fn wrap_outgoing(
         &mut self,
         handle: Handle,
         wrapping_key: Handle,
         permit: &mut QuorumPermit,
     ) -> Outcome<(Class, Vec<u8>)> {
-        let open = self.key_to_export(handle, wrapping_key, permit)?;
-        let key = self.transport_key(wrapping_key, Attribute::Wrap, permit)?;
+        let exported = self.key_to_export(handle, wrapping_key, permit)?;
+        let transport_key = self.transport_key(wrapping_key, Attribute::Wrap, permit)?;
         self.redeem(permit)?;
-        Ok((open.key.class, self.wrap_transport(&key, &open.material)?))
+        Ok((exported.key.class, self.wrap_transport(&transport_key, &exported.material)?))
+    }
+
+    /// Has the HSM recover the plaintext of an exported key of the given `class`.
+    fn unwrap_outgoing(
+        &mut self,
+        class: Class,
+        wrapped: &[u8],
+        wrapping_key: Handle,
+        permit: &mut QuorumPermit,
+    ) -> Outcome<Zeroizing<Vec<u8>>> {
+        let usage = if class == Class::Private { Attribute::Decrypt } else { Attribute::Unwrap };
+        let transport_key = self.transport_key(wrapping_key, usage, permit)?;
+        self.unwrap_transport(&transport_key, wrapped)
     }
 
     fn wrap_transport(&mut self, key: &[u8], plaintext: &[u8]) -> Outcome<Vec<u8>> {

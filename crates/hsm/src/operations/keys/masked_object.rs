@@ -24,9 +24,7 @@ impl Admitted<'_> {
         self.prepare_audit_event(Action::Extract, handle);
         self.answering_locally(|hsm| {
             let open = hsm.open_own_key(handle)?;
-            if !open.key.token {
-                hsm.pending_event.withdraw();
-            }
+            hsm.pending_event.withdraw_if_session_key(&open.key);
 
             let masking_key = masking_key(hsm.user()?.cluster_key);
             let mut permit = hsm.permit();
@@ -53,18 +51,16 @@ impl Admitted<'_> {
             let sealed = masked.strip_prefix(FORMAT).ok_or(ReturnCode::UNWRAP_FAILED)?;
             let record = seal::unseal(&masking_key(user.cluster_key), sealed, FORMAT)
                 .map_err(|_| ReturnCode::UNWRAP_FAILED)?;
-            let new = record::decode(&record).ok_or(ReturnCode::UNWRAP_FAILED)?;
+            let restored = record::decode(&record).ok_or(ReturnCode::UNWRAP_FAILED)?;
 
-            if new.key.owner != user.id {
+            if restored.key.owner != user.id {
                 return Err(ReturnCode::ACCESS_DENIED.into());
             }
-            if !new.key.token {
-                hsm.pending_event.withdraw();
+            hsm.pending_event.withdraw_if_session_key(&restored.key);
+            if restored.key.class != Class::Public {
+                hsm.check_strength(&restored.key, &restored.material)?;
             }
-            if new.key.class != Class::Public {
-                hsm.check_strength(&new.key, &new.material)?;
-            }
-            hsm.create_key(new)
+            hsm.create_key(restored)
         })
     }
 }

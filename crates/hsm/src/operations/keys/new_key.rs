@@ -5,7 +5,8 @@ use zeroize::Zeroizing;
 use crate::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
 use crate::crypto::check_value::{self, CheckValue};
 use crate::types::{
-    Attribute, Class, Handle, Key, KeyTemplate, KeyType, OpenKey, Outcome, Refusal, UserId,
+    Attribute, Booleans, Class, Handle, Key, KeyTemplate, KeyType, OpenKey, Outcome, Refusal,
+    UserId,
 };
 
 /// Determines a new key's LOCAL, ALWAYS_SENSITIVE and NEVER_EXTRACTABLE attributes.
@@ -28,6 +29,7 @@ pub fn public(
 ) -> OpenKey {
     let value_length = match public.algorithm {
         Algorithm::Rsa => 2 * public.modulus.len(),
+        // For an EC key, `modulus` holds the point.
         Algorithm::Ec => public.modulus.len(),
         Algorithm::Dsa => public.der.len(),
     };
@@ -69,6 +71,7 @@ pub fn secret(
     OpenKey { key, material: bytes }
 }
 
+/// Builds either half of a key pair, with the attributes that come from its public key.
 fn asymmetric_key(
     template: &KeyTemplate,
     owner: UserId,
@@ -94,8 +97,6 @@ fn from_template(
     origin: Origin,
     check_value: CheckValue,
 ) -> Key {
-    let generated = origin == Origin::Generated;
-    let booleans = template.booleans;
     let mut key = Key {
         handle: Handle(0),
         class,
@@ -106,12 +107,7 @@ fn from_template(
         shared_with: Vec::new(),
         m_value: 0,
         token: template.token,
-        // ALWAYS_SENSITIVE and NEVER_EXTRACTABLE are false for an imported key, because it has been
-        // outside the HSM.
-        booleans: booleans
-            .with(Attribute::Local, generated)
-            .with(Attribute::AlwaysSensitive, generated && booleans.has(Attribute::Sensitive))
-            .with(Attribute::NeverExtractable, generated && !booleans.has(Attribute::Extractable)),
+        booleans: with_history(template.booleans, origin),
         value_length: 0,
         check_value,
         modulus: Vec::new(),
@@ -125,13 +121,11 @@ fn from_template(
     }
 
     // A public key is available to all users, so it has no sharing list and no quorum.
-    let mut manage_m_value = 0;
     if class != Class::Public {
         key.shared_with.clone_from(&template.shared_with);
         key.m_value = template.m_value;
-        manage_m_value = template.manage_m_value;
+        key.set_manage_m_value(template.manage_m_value);
     }
-    key.set_manage_m_value(manage_m_value);
 
     key.set_template(Attribute::WrapTemplate, template.wrap_template);
     key.set_template(Attribute::UnwrapTemplate, template.unwrap_template);
@@ -139,6 +133,16 @@ fn from_template(
         key.set_other(*attribute, value.clone());
     }
     key
+}
+
+/// Sets LOCAL, ALWAYS_SENSITIVE and NEVER_EXTRACTABLE. They are all false for an imported key,
+/// because it has been outside the HSM.
+fn with_history(booleans: Booleans, origin: Origin) -> Booleans {
+    let generated = origin == Origin::Generated;
+    booleans
+        .with(Attribute::Local, generated)
+        .with(Attribute::AlwaysSensitive, generated && booleans.has(Attribute::Sensitive))
+        .with(Attribute::NeverExtractable, generated && !booleans.has(Attribute::Extractable))
 }
 
 /// Maps a public key's algorithm to its key type.

@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 
+use crate::crypto::seal::SealingKey;
 use crate::operations::users::replicate::has_name;
 use crate::session::{Admitted, keys};
 use crate::store::{KeyFilter, Query, UserRow};
@@ -13,7 +14,7 @@ use crate::types::{
 
 /// The errors that `find_replica` ignores when it reads a candidate key: the key is missing, owned
 /// by another user, or damaged.
-const NO_REPLICA: [ReturnCode; 3] =
+const UNREADABLE_KEY_CODES: [ReturnCode; 3] =
     [ReturnCode::INVALID_HANDLE, ReturnCode::ACCESS_DENIED, ReturnCode::RECORD_DAMAGED];
 
 impl Admitted<'_> {
@@ -36,45 +37,37 @@ impl Admitted<'_> {
     }
 
     /// Reads the key to replicate, with its user IDs mapped to those in the destination cluster.
-    fn key_for_copy(&self, key: Handle, destination: &Admitted<'_>) -> Outcome<OpenKey> {
+    fn key_for_copy(&self, handle: Handle, destination: &Admitted<'_>) -> Outcome<OpenKey> {
         self.check_same_cluster_key(destination)?;
-        let mut open = self.open_as_owner_or_officer(key)?;
-        if !open.key.token {
+        let mut replica = self.open_as_owner_or_officer(handle)?;
+        if !replica.key.token {
             return Err(Refusal::arguments("a session key can't be replicated"));
         }
 
-        let nodes = self.nodes.held_on(&open.key, ReturnCode::INVALID_HANDLE);
+        // Every node of the source cluster must hold the key.
+        let nodes = self.nodes.held_on(&replica.key, ReturnCode::INVALID_HANDLE);
         if !nodes.iter().all(|node| node.code.is_success()) {
             return Err(Reason::NotEverywhere.into());
         }
 
         let source_users = self.session.state().read().users()?;
         let destination_users = destination.session.state().read().users()?;
-        open.key.owner = map_user(open.key.owner, &source_users, &destination_users)?;
-        for user in &mut open.key.shared_with {
+        replica.key.owner = map_user(replica.key.owner, &source_users, &destination_users)?;
+        for user in &mut replica.key.shared_with {
             *user = map_user(*user, &source_users, &destination_users)?;
         }
-        open.key.shared_with.sort_unstable();
+        replica.key.shared_with.sort_unstable();
 
-        if !destination.is_officer()? && destination.user()?.id != open.key.owner {
+        if !destination.is_officer()? && destination.user()?.id != replica.key.owner {
             return Err(ReturnCode::ACCESS_DENIED.into());
         }
-        Ok(open)
+        Ok(replica)
     }
 
     /// Copies `original`, a key from another cluster, into this cluster. If it has been copied
     /// before, returns the existing copy instead, or fails if that copy's attributes differ.
     fn create_once(&mut self, original: &OpenKey) -> Outcome<(Handle, Vec<NodeStatus>)> {
-        let key = &original.key;
-        let cluster_key = &self.login()?.cluster_key;
-        let filter = KeyFilter {
-            class: Some(key.class.number().into()),
-            label: Some(key.label.as_str().to_owned()),
-            id: Some(key.id.as_bytes().to_vec()),
-            modulus: if key.modulus.is_empty() { None } else { Some(key.modulus.clone()) },
-            check_value: Some(keys::check_value_mac(&key.check_value, cluster_key)),
-            ..KeyFilter::default()
-        };
+        let filter = replica_filter(&original.key, &self.login()?.cluster_key);
 
         loop {
             // Discard cached query results, which may be stale.
@@ -89,8 +82,10 @@ impl Admitted<'_> {
             let is_outdated = Cell::new(false);
             self.session.state().prefetch(&[Query::FindKeys(&filter)]);
             let outcome = self.create_key_if(original.duplicate(), &|view| {
-                is_outdated.set(view.find_keys(&filter)? != candidates);
-                if is_outdated.get() { Err(ReturnCode::IN_PROGRESS.into()) } else { Ok(()) }
+                let has_changed = view.find_keys(&filter)? != candidates;
+                is_outdated.set(has_changed);
+                // The error only aborts the transaction, and never reaches the caller.
+                if has_changed { Err(ReturnCode::IN_PROGRESS.into()) } else { Ok(()) }
             });
             if !is_outdated.get() {
                 return outcome;
@@ -102,19 +97,20 @@ impl Admitted<'_> {
     /// original's own handle first, then the handles in `candidates`. Fails if the copy's
     /// attributes differ.
     fn find_replica(&self, original: &OpenKey, candidates: &[u64]) -> Outcome<Option<Key>> {
-        let key = &original.key;
-        for handle in std::iter::once(key.handle).chain(candidates.iter().copied().map(Handle)) {
-            let open = match self.open_as_owner_or_officer(handle) {
-                Err(refusal) if NO_REPLICA.contains(&refusal.code) => continue,
-                open => open?,
+        let other_handles = candidates.iter().copied().map(Handle);
+        for handle in std::iter::once(original.key.handle).chain(other_handles) {
+            let candidate = match self.open_as_owner_or_officer(handle) {
+                Err(refusal) if UNREADABLE_KEY_CODES.contains(&refusal.code) => continue,
+                candidate => candidate?,
             };
-            if open.key.class != key.class || open.material != original.material {
+            if candidate.key.class != original.key.class || candidate.material != original.material
+            {
                 continue;
             }
-            if comparable(&open.key) != comparable(key) {
+            if comparable(&candidate.key) != comparable(&original.key) {
                 return Err(Reason::OtherVersion.into());
             }
-            return Ok(Some(open.key));
+            return Ok(Some(candidate.key));
         }
         Ok(None)
     }
@@ -131,6 +127,18 @@ fn map_user(id: UserId, source: &[UserRow], destination: &[UserRow]) -> Outcome<
 
     let reason = format!("the destination has no user {}: replicate the user", user.name);
     Err(Refusal::explained(ReturnCode::UNKNOWN_USER, reason))
+}
+
+/// A filter for the keys that may be replicas of `key`.
+fn replica_filter(key: &Key, cluster_key: &SealingKey) -> KeyFilter {
+    KeyFilter {
+        class: Some(key.class.number().into()),
+        label: Some(key.label.as_str().to_owned()),
+        id: Some(key.id.as_bytes().to_vec()),
+        modulus: if key.modulus.is_empty() { None } else { Some(key.modulus.clone()) },
+        check_value: Some(keys::check_value_mac(&key.check_value, cluster_key)),
+        ..KeyFilter::default()
+    }
 }
 
 /// Clears what may differ between a key and its copy: the handle, creation time and TRUSTED.

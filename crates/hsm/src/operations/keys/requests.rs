@@ -68,6 +68,7 @@ impl Admitted<'_> {
         // that supply their own key attributes in `chosen` are exempt.
         if !is_offered && options.chosen.is_none() {
             return self.answering(|hsm| {
+                // A missing login takes precedence over this error.
                 hsm.check_crypto_user()?;
                 Err(crypto::Error::UnknownAlgorithm.into())
             });
@@ -134,6 +135,7 @@ impl Admitted<'_> {
 
         // Attributes that the client has chosen itself replace the HSM's defaults.
         if let Some(chosen) = &options.chosen {
+            // `hidden` describes a private or secret key.
             let attributes = if is_public { &chosen.public } else { &chosen.hidden };
             template.label.clone_from(&attributes.label);
             template.id.clone_from(&attributes.id);
@@ -151,6 +153,7 @@ impl Admitted<'_> {
                 .with(Attribute::Extractable, options.extractable)
                 .with(Attribute::WrapWithTrusted, options.wrap_with_trusted);
         } else if key_type == KeyType::Rsa && self.nodes.settings().firmware == Firmware::Later {
+            // Newer firmware has different defaults for RSA public keys.
             template.booleans =
                 template.booleans.with(Attribute::Private, true).with(Attribute::Wrap, true);
         }

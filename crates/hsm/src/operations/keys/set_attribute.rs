@@ -22,9 +22,11 @@ impl Admitted<'_> {
     /// Fails with 0x33 (bad arguments) if the label is taken, and otherwise like
     /// [`Admitted::set_token`].
     pub fn keep_as_only(&mut self, handle: Handle) -> Answer<()> {
-        self.set_token_if(handle, true, |state, key| {
+        let is_token = true;
+        self.set_token_if(handle, is_token, |state, key| {
             let same_label = KeyFilter {
                 label: Some(key.label.as_str().to_owned()),
+                // Besides owned and shared keys, a user can see all public keys.
                 visible_to: Some((key.owner, Class::Public.number())),
                 ..KeyFilter::default()
             };

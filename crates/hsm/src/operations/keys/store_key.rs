@@ -6,7 +6,7 @@ use crate::cluster::handle_allocator::HandleAllocator;
 use crate::cluster::record_mac::MacKey;
 use crate::cluster::{hsm_type, users};
 use crate::crypto::random::Random;
-use crate::operations::keys::capacity::check_capacity;
+use crate::operations::keys::capacity::{check_capacity, check_token_capacity};
 use crate::session::logged_in::LoggedIn;
 use crate::session::login::Login;
 use crate::session::{Admitted, keys, public_keys, tokens};
@@ -72,15 +72,16 @@ impl NewKeys {
         let session = &*request.session;
         let nodes = &request.nodes;
         nodes.check_writable()?;
-        let needs_unique_ids = session.needs_unique_ids(keys.iter().map(|new| &new.key))?;
+        let needs_unique_ids = session.needs_unique_ids(keys.iter().map(|open| &open.key))?;
+        // Fails unless a user is logged in.
         session.login()?;
-        if keys.iter().any(|new| needs_hsm2m(&new.key))
+        if keys.iter().any(|open| needs_hsm2m(&open.key))
             && hsm_type::is_hsm1(&session.state().read())?
         {
             return Err(Reason::FirstType.into());
         }
 
-        let new = Self {
+        let new_keys = Self {
             keys,
             node: nodes.session_node(),
             now: nodes.now(),
@@ -93,10 +94,10 @@ impl NewKeys {
         check_capacity(
             &session.session_keys().read(),
             &session.state().read(),
-            new.session_keys(),
-            new.max_keys,
+            new_keys.session_keys(),
+            new_keys.max_keys,
         )?;
-        Ok(new)
+        Ok(new_keys)
     }
 
     fn token_keys(&self) -> impl Iterator<Item = &Key> {
@@ -118,6 +119,7 @@ impl NewKeys {
         self.are_session_keys() && !self.needs_unique_ids
     }
 
+    /// If IDs must be unique, checks that no key in `store` has the ID of a new key.
     fn check_ids(&self, store: &View<'_>) -> Outcome<()> {
         if !self.needs_unique_ids {
             return Ok(());
@@ -146,8 +148,8 @@ impl NewKeys {
         Err(Refusal::explained(ReturnCode::INCOMPLETE, reason))
     }
 
-    /// Prefetches the queries that [`NewKeys::plan`] runs.
-    fn prefetch_plan(&self, state: &Store, login: &Login) {
+    /// Prefetches the queries that [`NewKeys::check_and_load_allocator`] runs.
+    fn prefetch_checks(&self, state: &Store, login: &Login) {
         state.prefetch(HandleAllocator::QUERIES);
         state.prefetch(&[login.query(self.node), hsm_type::QUERY]);
         if !self.are_session_keys() {
@@ -168,7 +170,7 @@ impl NewKeys {
 
     /// Runs the final checks on the new keys, including the caller's `check`, and returns the
     /// allocator for their handles. Call this while the database is locked.
-    fn plan(
+    fn check_and_load_allocator(
         &self,
         state: &View<'_>,
         session_keys: &View<'_>,
@@ -176,7 +178,7 @@ impl NewKeys {
         mac_key: &MacKey,
         check: StateCheck<'_>,
     ) -> Outcome<HandleAllocator> {
-        check_capacity(state, state, self.token_keys(), self.max_keys)?;
+        check_token_capacity(state, self.token_keys(), self.max_keys)?;
         self.check_ids(state)?;
         self.check_ids(session_keys)?;
 
@@ -196,26 +198,25 @@ impl NewKeys {
     /// Assigns handles to the keys, and encrypts them under the cluster key.
     fn seal(&self, handles: Vec<Handle>, login: &Login, random: &mut Random) -> Outcome<Sealed> {
         let mut sealed = Sealed::default();
-        let mut kcv_mac = Vec::new();
+        let mut check_value_mac = Vec::new();
         for (OpenKey { key, material }, handle) in self.keys.iter().zip(handles) {
-            let mut key = Key { handle, created: self.now, ..key.clone() };
-            if self.separates_management && key.highest_m_value() > 1 {
-                key.separate_management();
-            }
-
-            // A new key is never trusted. An officer has to set TRUSTED on it afterward.
-            key.booleans = key.booleans.with(Attribute::Trusted, false);
+            let key = self.finalize(key, handle);
 
             // Both halves of a key pair have the same check value, so compute its MAC once.
             let previous_check_value = sealed.keys.last().map(|previous| previous.check_value);
             if previous_check_value != Some(key.check_value) {
-                kcv_mac = keys::check_value_mac(&key.check_value, &login.cluster_key);
+                check_value_mac = keys::check_value_mac(&key.check_value, &login.cluster_key);
             }
-            let row =
-                keys::to_row_with(kcv_mac.clone(), &key, material, &login.cluster_key, random)?;
+            let row = keys::to_row_with(
+                check_value_mac.clone(),
+                &key,
+                material,
+                &login.cluster_key,
+                random,
+            )?;
 
-            if let Some(copy) = public_keys::copy(&key, material, &row) {
-                sealed.copies.push((handle, copy));
+            if let Some(unencrypted_copy) = public_keys::copy(&key, material, &row) {
+                sealed.copies.push((handle, unencrypted_copy));
             }
             if key.token {
                 sealed.token_rows.push(row);
@@ -227,19 +228,42 @@ impl NewKeys {
         Ok(sealed)
     }
 
-    /// Commits `change` to the cluster's database, and stores any session keys in `sealed`. Those
-    /// are committed last, so that they are discarded if `change` fails.
-    fn commit(&self, sealed: &Sealed, change: Change<'_>, session_keys: &mut Store) -> Outcome<()> {
+    /// Returns `key` as it will be stored, with its handle and creation time.
+    fn finalize(&self, key: &Key, handle: Handle) -> Key {
+        let mut key = Key { handle, created: self.now, ..key.clone() };
+        let has_quorum = key.highest_m_value() > 1;
+        if self.separates_management && has_quorum {
+            key.separate_management();
+        }
+
+        // A new key is never trusted. An officer has to set TRUSTED on it afterward.
+        key.booleans = key.booleans.with(Attribute::Trusted, false);
+        key
+    }
+
+    /// Commits `cluster_change` to the cluster's database, and stores any session keys in `sealed`.
+    /// Those are committed last, so that they are discarded if `cluster_change` fails.
+    fn commit(
+        &self,
+        sealed: &Sealed,
+        cluster_change: Change<'_>,
+        session_keys: &mut Store,
+    ) -> Outcome<()> {
         if sealed.session_rows.is_empty() {
-            return sealed.commit(change);
+            return sealed.commit(cluster_change);
         }
 
         let session_change = session_keys.change()?;
-        check_capacity(&session_change.read(), &change.read(), self.session_keys(), self.max_keys)?;
+        check_capacity(
+            &session_change.read(),
+            &cluster_change.read(),
+            self.session_keys(),
+            self.max_keys,
+        )?;
         self.check_ids(&session_change.read())?;
         session_change.insert_keys(&sealed.session_rows)?;
 
-        sealed.commit(change)?;
+        sealed.commit(cluster_change)?;
         Ok(session_change.commit()?)
     }
 }
@@ -275,17 +299,19 @@ impl Admitted<'_> {
     /// number plus one for the owner.
     pub(crate) fn check_users(&self, shared_with: &[UserId], m_value: u8) -> Outcome<UserId> {
         let owner = self.user()?.id;
+        // Skip the query if the key isn't shared.
         let users = match shared_with {
             [] => Vec::new(),
             _ => self.session.state().read().users()?,
         };
 
-        for shared in shared_with {
-            let row = users.iter().find(|row| row.id == *shared).ok_or(ReturnCode::UNKNOWN_USER)?;
+        for user_id in shared_with {
+            let row =
+                users.iter().find(|row| row.id == *user_id).ok_or(ReturnCode::UNKNOWN_USER)?;
             if users::user_type(row) != Some(UserType::CryptoUser) {
                 return Err(ReturnCode::INVALID_USER_TYPE.into());
             }
-            if *shared == owner {
+            if *user_id == owner {
                 return Err(ReturnCode::SHARED_WITH_OWNER.into());
             }
         }
@@ -302,7 +328,8 @@ impl Admitted<'_> {
         public: OpenKey,
         private: OpenKey,
     ) -> Outcome<(KeyPair, Vec<NodeStatus>)> {
-        let created = self.create_keys(vec![public, private], &|_| Ok(()))?;
+        let no_precondition: StateCheck<'_> = &|_| Ok(());
+        let created = self.create_keys(vec![public, private], no_precondition)?;
         let [public, private] = created.as_slice() else {
             return Err(ReturnCode::INVALID_STATE.into());
         };
@@ -330,10 +357,10 @@ impl Admitted<'_> {
 
     /// Stores new keys, either all or none, and returns them with their handles.
     fn create_keys(&mut self, keys: Vec<OpenKey>, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
-        let new = NewKeys::check(self, keys)?;
-        let created = match self.handles_without_lock(&new) {
-            Some(handles) => self.store_in_session(&new, handles)?,
-            None => self.store_in_cluster(&new, check)?,
+        let new_keys = NewKeys::check(self, keys)?;
+        let created = match self.handles_without_lock(&new_keys) {
+            Some(handles) => self.store_in_session(&new_keys, handles)?,
+            None => self.store_in_cluster(&new_keys, check)?,
         };
 
         if let Some(coordinator) = self.session.coordinator() {
@@ -345,35 +372,38 @@ impl Admitted<'_> {
     }
 
     /// Assigns handles to session keys without locking the database, if possible.
-    fn handles_without_lock(&mut self, new: &NewKeys) -> Option<Vec<Handle>> {
-        if !new.are_session_keys() {
+    fn handles_without_lock(&mut self, new_keys: &NewKeys) -> Option<Vec<Handle>> {
+        if !new_keys.are_session_keys() {
             return None;
         }
 
-        let count = new.keys.len();
-        if new.can_use_reserve()
-            && let Some(handles) = self.session.take_reserved(new.node, count)
+        let count = new_keys.keys.len();
+        if new_keys.can_use_reserve()
+            && let Some(handles) = self.session.take_reserved(new_keys.node, count)
         {
             return Some(handles);
         }
-        self.session.read_only_handles(new.node, count)
+        // This returns handles only if the database is read-only.
+        self.session.read_only_handles(new_keys.node, count)
     }
 
-    /// Adds the `new` keys to the session key store under the given `handles`, and returns them.
-    fn store_in_session(&mut self, new: &NewKeys, handles: Vec<Handle>) -> Outcome<Vec<Key>> {
+    /// Adds `new_keys` to the session key store under the given `handles`, and returns them.
+    fn store_in_session(&mut self, new_keys: &NewKeys, handles: Vec<Handle>) -> Outcome<Vec<Key>> {
         let LoggedIn { login, stores, random } = self.session.logged_in()?;
-        new.check_ids(&stores.state().read())?;
-        let sealed = new.seal(handles, login, random)?;
+        new_keys.check_ids(&stores.state().read())?;
+        let sealed = new_keys.seal(handles, login, random)?;
 
         // Other threads may be adding keys, so check again under the lock.
         let change = stores.session_keys_mut().change()?;
-        new.check_ids(&change.read())?;
+        new_keys.check_ids(&change.read())?;
 
         // Other threads may have filled the store since `NewKeys::check` ran. Recheck only a
         // configured limit, because the default one depends on the HSM type, which can't be read
         // from the cluster's database here.
-        if new.max_keys != MAX_KEYS_OF_TYPE {
-            check_capacity(&change.read(), &change.read(), new.session_keys(), new.max_keys)?;
+        if new_keys.max_keys != MAX_KEYS_OF_TYPE {
+            // With a configured limit, the second view is never read.
+            let view = change.read();
+            check_capacity(&view, &view, new_keys.session_keys(), new_keys.max_keys)?;
         }
 
         change.insert_keys(&sealed.session_rows)?;
@@ -384,44 +414,51 @@ impl Admitted<'_> {
     /// Locks the database, assigns handles and stores the keys. A cluster has a single handle
     /// allocator, so even session keys briefly take the lock, unless their handles are
     /// preallocated.
-    fn store_in_cluster(&mut self, new: &NewKeys, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
+    fn store_in_cluster(&mut self, new_keys: &NewKeys, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
         let reserve_size = self.session.reserve_size();
-        let scatters = self.session.coordinator().is_some_and(Coordinator::scatters_handles);
+        let scatters_handles =
+            self.session.coordinator().is_some_and(Coordinator::scatters_handles);
         let LoggedIn { login, stores, random } = self.session.logged_in()?;
         let mac_key = MacKey::new(&login.cluster_key);
-        new.prefetch_plan(stores.state(), login);
+        new_keys.prefetch_checks(stores.state(), login);
 
-        let (keys, reserved) = stores.transact(|change, session_keys| {
-            let mut allocator =
-                new.plan(&change.read(), &session_keys.read(), login, &mac_key, check)?;
-            if scatters {
-                allocator.scatter(new.node);
+        let (keys, reserved_handles) = stores.transact(|change, session_keys| {
+            let mut allocator = new_keys.check_and_load_allocator(
+                &change.read(),
+                &session_keys.read(),
+                login,
+                &mac_key,
+                check,
+            )?;
+            if scatters_handles {
+                allocator.scatter(new_keys.node);
             }
-            let handles = new.keys.iter().map(|_| allocator.take(new.node)).collect();
-            let sealed = new.seal(handles, login, random)?;
+            let handles = new_keys.keys.iter().map(|_| allocator.take(new_keys.node)).collect();
+            let sealed = new_keys.seal(handles, login, random)?;
 
             // Preallocate handles, so that the next session keys don't need the lock.
-            let reserved = if new.can_use_reserve() {
-                Some(allocator.reserve(new.node, reserve_size))
+            let reserved_handles = if new_keys.can_use_reserve() {
+                Some(allocator.reserve(new_keys.node, reserve_size))
             } else {
                 None
             };
             allocator.save(&change, &mac_key)?;
 
             sealed.insert_token_keys(&change)?;
+            // Only token keys are replicated and logged. The last one stands for a whole pair.
             if let Some(token_key) = sealed.keys.iter().rfind(|key| key.token) {
                 let nodes = self.nodes.stored_on(token_key);
-                new.check_durability(&nodes)?;
+                new_keys.check_durability(&nodes)?;
                 self.pending_event.set_new_keys(&sealed.keys);
-                self.pending_event.write(&change, new.now, &nodes)?;
+                self.pending_event.write(&change, new_keys.now, &nodes)?;
             }
 
-            new.commit(&sealed, change, session_keys)?;
-            Ok((sealed.keys, reserved))
+            new_keys.commit(&sealed, change, session_keys)?;
+            Ok((sealed.keys, reserved_handles))
         })?;
 
-        if let Some(reserved) = reserved {
-            self.session.refill_reserve(reserved);
+        if let Some(reserved_handles) = reserved_handles {
+            self.session.refill_reserve(reserved_handles);
         }
         Ok(keys)
     }

@@ -122,17 +122,17 @@ impl Admitted<'_> {
 
         self.prepare_new_key_event(Action::Unwrap, !request.options.session);
         let answer = self.creating(request.options.minimum_servers, |hsm| {
-            let unwrapping = hsm.unwrapping_key(request.unwrapping_key)?;
-            let new = match &request.described {
+            let unwrapping_key = hsm.unwrapping_key(request.unwrapping_key)?;
+            let unwrapped_key = match &request.described {
                 Some(described) => {
-                    let bytes = hsm.unwrap(&request.how, &unwrapping, &request.wrapped)?;
+                    let bytes = hsm.unwrap(&request.how, &unwrapping_key, &request.wrapped)?;
                     let (class, key_type) = described.class_and_key_type()?;
                     let template = hsm.template(&request.options, class, key_type);
                     hsm.new_unwrapped(class, key_type, bytes, &template, owner)?
                 }
-                None => hsm.unwrap_with_header(request, &unwrapping, owner)?,
+                None => hsm.unwrap_with_header(request, &unwrapping_key, owner)?,
             };
-            hsm.create_key(new)
+            hsm.create_key(unwrapped_key)
         });
         (ImportStep::Unwrap, answer)
     }
@@ -145,22 +145,30 @@ impl Admitted<'_> {
         template: &KeyTemplate,
     ) -> Outcome<(Handle, Vec<NodeStatus>)> {
         let owner = self.check_template(template)?;
-        let unwrapping = self.unwrapping_key(request.unwrapping_key)?;
+        let unwrapping_secret = self.unwrapping_key(request.unwrapping_key)?;
 
         let plaintext = match scheme {
-            Some(scheme) => self.decrypt_key(scheme, &unwrapping, &request.wrapped)?,
-            None => self.unwrap(&request.how, &unwrapping, &request.wrapped)?,
+            Some(scheme) => self.decrypt_key(scheme, &unwrapping_secret, &request.wrapped)?,
+            None => self.unwrap(&request.how, &unwrapping_secret, &request.wrapped)?,
         };
-        let bytes = trim_to_key(plaintext, request, scheme, template.value_length)?;
+        let bytes = if may_have_zero_padding(request.how.mechanism, scheme) {
+            trim_to_key(plaintext, request.class, template.value_length)?
+        } else {
+            check_length(&plaintext, template.value_length)?;
+            plaintext
+        };
 
+        // The unwrapping key may impose attributes on the new key. The built-in one has none.
         let mut template = template.clone();
         if request.unwrapping_key != KEY_ENCRYPTION_KEY {
-            let key = self.open_key(request.unwrapping_key)?.key;
-            template.booleans = key.template(Attribute::UnwrapTemplate).apply(template.booleans);
+            let unwrapping_key = self.open_key(request.unwrapping_key)?.key;
+            template.booleans =
+                unwrapping_key.template(Attribute::UnwrapTemplate).apply(template.booleans);
         }
 
-        let new = self.new_unwrapped(request.class, request.key_type, bytes, &template, owner)?;
-        self.create_key(new)
+        let unwrapped_key =
+            self.new_unwrapped(request.class, request.key_type, bytes, &template, owner)?;
+        self.create_key(unwrapped_key)
     }
 
     /// Returns the material of an unwrapping key, and consumes any quorum tokens needed to use it.
@@ -204,15 +212,15 @@ impl Admitted<'_> {
         owner: UserId,
     ) -> Outcome<OpenKey> {
         let failed = |reason: &str| Refusal::explained(ReturnCode::UNWRAP_FAILED, reason.into());
-        let (header, length) = WrapHeader::decode(&request.wrapped).ok_or_else(|| {
+        let (header, header_length) = WrapHeader::decode(&request.wrapped).ok_or_else(|| {
             failed("the file has no valid header; to unwrap a key without one, use -noheader")
         })?;
-        let (header_bytes, wrapped) = request.wrapped.split_at(length);
+        let (header_bytes, wrapped) = request.wrapped.split_at(header_length);
         if request.mechanism_given && request.how.mechanism != header.mechanism {
             return Err(failed("the key was wrapped with a different mechanism"));
         }
 
-        let iv = header.initialization_vector;
+        let iv = header.initialization_vector.clone();
         let how = WrapMechanism {
             mechanism: header.mechanism,
             hash: header.hash,
@@ -223,14 +231,21 @@ impl Admitted<'_> {
         let plaintext = self.unwrap(&how, unwrapping, wrapped)?;
 
         // The plaintext starts with the header's digest, which reveals an altered header.
-        let (digest, bytes) =
+        let (digest, material) =
             plaintext.split_at_checked(DIGEST_LENGTH).ok_or(ReturnCode::UNWRAP_FAILED)?;
         if digest != Sha256::digest(header_bytes).as_slice() {
             return Err(ReturnCode::UNWRAP_FAILED.into());
         }
 
         let WrapHeader { class, key_type, .. } = header;
-        let mut template = self.template(&request.options, class, key_type);
+        let template = self.template_from_header(request, header);
+        self.new_unwrapped(class, key_type, Zeroizing::new(material.to_vec()), &template, owner)
+    }
+
+    /// Builds the template for an unwrapped key. The label and ID come from `header`, unless
+    /// `request` sets them.
+    fn template_from_header(&self, request: &UnwrapKey, header: WrapHeader) -> KeyTemplate {
+        let mut template = self.template(&request.options, header.class, header.key_type);
         if !request.labelled {
             template.label = header.label;
         }
@@ -243,9 +258,11 @@ impl Admitted<'_> {
             let value = header.booleans.has(*attribute);
             template.booleans = template.booleans.with(*attribute, value);
         }
-        self.new_unwrapped(class, key_type, Zeroizing::new(bytes.to_vec()), &template, owner)
+        template
     }
 
+    /// Builds a secret or private key from unwrapped `bytes`. A private key must match `key_type`,
+    /// and any public key or curve in `template`.
     pub(crate) fn new_unwrapped(
         &self,
         class: Class,
@@ -257,20 +274,24 @@ impl Admitted<'_> {
         match class {
             Class::Secret => self.new_secret(key_type, bytes, template, owner),
             Class::Private => {
-                let key = PrivateKey::from_der(&bytes)
+                let private_key = PrivateKey::from_der(&bytes)
                     .map_err(|error| Refusal::arguments(explain_unwrapped(&bytes, error)))?;
-                if template.public_key_info.as_ref().is_some_and(|info| *info != key.public.der) {
+                if template
+                    .public_key_info
+                    .as_ref()
+                    .is_some_and(|info| *info != private_key.public.der)
+                {
                     return Err(Reason::OtherPublicKey.into());
                 }
 
-                let new = self.new_private(key, template, owner)?;
+                let unwrapped = self.new_private(private_key, template, owner)?;
                 // For an EC key, `modulus_bits` holds the curve's NID.
-                let has_curve =
-                    template.curve.is_none_or(|curve| curve.nid == new.key.modulus_bits);
-                if new.key.key_type != key_type || !has_curve {
+                let curve_matches =
+                    template.curve.is_none_or(|curve| curve.nid == unwrapped.key.modulus_bits);
+                if unwrapped.key.key_type != key_type || !curve_matches {
                     return Err(Refusal::arguments(KEY_TYPE_MISMATCH));
                 }
-                Ok(new)
+                Ok(unwrapped)
             }
             Class::Public => Err(Refusal::arguments(UNSUPPORTED_CLASS)),
         }
@@ -289,29 +310,34 @@ fn private_key_length(padded: &[u8]) -> Outcome<usize> {
 /// Removes any zero padding from a decrypted key, and checks that it has the `expected_length`.
 fn trim_to_key(
     mut bytes: Zeroizing<Vec<u8>>,
-    request: &BareKey,
-    scheme: Option<&CipherScheme>,
+    class: Class,
     expected_length: Option<u32>,
 ) -> Outcome<Zeroizing<Vec<u8>>> {
-    // Some modes, such as AES-CBC and RFC 3394 key wrap, don't pad their input, so zeros may have
-    // been appended to the key to fill the last block.
-    let may_have_zero_padding = match scheme {
-        Some(scheme) => scheme.takes_parts(),
-        None => request.how.mechanism == Mechanism::NistAesWrapNoPad,
-    };
-
-    if request.class == Class::Private && may_have_zero_padding {
+    if class == Class::Private {
+        // A private key is DER, which encodes its own length.
         let der_length = private_key_length(&bytes)?;
         bytes.truncate(der_length);
     }
 
-    if expected_length.is_none_or(|length| bytes.len() == length as usize) {
-        return Ok(bytes);
+    strip_zero_padding(bytes, expected_length).map_err(|_| Reason::OtherLength.into())
+}
+
+/// Whether zeros may have been appended to a key to fill its last block. That is necessary in modes
+/// that don't pad their input, such as AES-CBC and RFC 3394 key wrap. A `scheme` overrides
+/// `mechanism`.
+fn may_have_zero_padding(mechanism: Mechanism, scheme: Option<&CipherScheme>) -> bool {
+    match scheme {
+        // The multi-part schemes are ECB, CBC and CTR.
+        Some(scheme) => scheme.takes_parts(),
+        None => mechanism == Mechanism::NistAesWrapNoPad,
     }
-    if !may_have_zero_padding {
+}
+
+fn check_length(key: &[u8], expected_length: Option<u32>) -> Outcome<()> {
+    if expected_length.is_some_and(|length| key.len() != length as usize) {
         return Err(Reason::OtherLength.into());
     }
-    strip_zero_padding(bytes, expected_length).map_err(|_| Reason::OtherLength.into())
+    Ok(())
 }
 
 impl Described {

@@ -54,14 +54,15 @@ impl Admitted<'_> {
             };
 
             let template = hsm.template(&request.options, class, key_type);
-            let new = hsm.new_unwrapped(class, key_type, bytes, &template, owner)?;
+            let unwrapped = hsm.new_unwrapped(class, key_type, bytes, &template, owner)?;
             if key_type == KeyType::Rsa
                 && let Some(bits) = request.modulus_bits
-                && bits != new.key.modulus_bits
+                && bits != unwrapped.key.modulus_bits
             {
                 return Err(Refusal::arguments("the modulus has another length"));
             }
-            hsm.create_key(new).map(|(handle, _)| (handle, Vec::new()))
+            let (handle, _statuses) = hsm.create_key(unwrapped)?;
+            Ok((handle, Vec::new()))
         });
 
         // The response to `unwrap_with_size` has no per-node statuses, because they aren't printed.

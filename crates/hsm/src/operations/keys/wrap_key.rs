@@ -73,38 +73,38 @@ impl Admitted<'_> {
         self.prepare_audit_event(Action::Wrap, request.key);
         self.answering_locally(|hsm| {
             hsm.check_mechanism(request.how.mechanism)?;
-            let (open, wrapping) = hsm.keys_to_wrap(request.key, request.wrapping_key)?;
+            let (exported, wrapping_secret) =
+                hsm.keys_to_wrap(request.key, request.wrapping_key)?;
 
-            let mut how = request.how.clone();
-            let generated_iv = hsm.generate_iv_if_needed(&how);
+            let mut method = request.how.clone();
+            let generated_iv = hsm.generate_iv_if_needed(&method);
             if let Some(iv) = &generated_iv {
-                how.initialization_vector = Some(iv.clone());
+                method.initialization_vector = Some(iv.clone());
             }
 
             // The header's digest is wrapped along with the key, so that tampering is detected.
             let mut header = Vec::new();
             let mut plaintext = Zeroizing::new(Vec::new());
             if request.header {
-                header = header_of(&open.key, &how).encode();
+                header = header_of(&exported.key, &method).encode();
                 plaintext.extend_from_slice(&Sha256::digest(&header));
             }
-            plaintext.extend_from_slice(&open.material);
+            plaintext.extend_from_slice(&exported.material);
 
             // This mechanism needs whole blocks and adds no padding, so pad a private key with
             // zeros. The zeros are harmless, because DER encodes its own length.
-            let needs_zero_padding = how.mechanism == Mechanism::NistAesWrapNoPad
-                && open.key.class == Class::Private
+            let needs_zero_padding = method.mechanism == Mechanism::NistAesWrapNoPad
+                && exported.key.class == Class::Private
                 && hsm.session.client() == ClientSdk::Five;
             if needs_zero_padding {
-                let length = plaintext.len().next_multiple_of(BLOCK_LENGTH);
-                plaintext.resize(length, 0);
+                let padded_length = plaintext.len().next_multiple_of(BLOCK_LENGTH);
+                plaintext.resize(padded_length, 0);
             }
 
-            let key = wrapping.as_key();
             let wrapped = wrap::wrap(
-                how.mechanism,
-                &how.parameters(),
-                key,
+                method.mechanism,
+                &method.parameters(),
+                wrapping_secret.as_key(),
                 &plaintext,
                 hsm.session.random(),
             )?;
@@ -147,23 +147,26 @@ impl Admitted<'_> {
         wrapping_key: Handle,
         scheme: &CipherScheme,
     ) -> Answer<Vec<u8>> {
-        let block = match scheme {
+        let block_length = match scheme {
+            // An AES block is twice as long as a key wrap block.
             CipherScheme::Ecb | CipherScheme::Cbc(_) => 2 * BLOCK_LENGTH,
             CipherScheme::KeyWrap(Mechanism::NistAesWrapNoPad) => BLOCK_LENGTH,
+            // The key isn't padded for the other schemes.
             _ => 1,
         };
 
         self.prepare_audit_event(Action::Wrap, key);
         self.answering_locally(|hsm| {
             hsm.check_cipher(scheme)?;
-            let (open, wrapping) = hsm.keys_to_wrap(key, wrapping_key)?;
+            let (exported, wrapping_secret) = hsm.keys_to_wrap(key, wrapping_key)?;
 
-            let mut padded = Zeroizing::new(vec![0; open.material.len().next_multiple_of(block)]);
-            padded[..open.material.len()].copy_from_slice(&open.material);
+            let mut padded =
+                Zeroizing::new(vec![0; exported.material.len().next_multiple_of(block_length)]);
+            padded[..exported.material.len()].copy_from_slice(&exported.material);
 
             let ciphertext = block_stream::encrypt_or_decrypt(
                 scheme,
-                wrapping.as_key(),
+                wrapping_secret.as_key(),
                 Direction::Encrypt,
                 &padded,
                 hsm.session.random(),
@@ -213,21 +216,21 @@ impl Admitted<'_> {
         Ok((open, wrapping))
     }
 
-    /// Returns the material of a wrapping or unwrapping key, after checking that `attribute` (WRAP
+    /// Returns the material of a wrapping or unwrapping key, after checking that `usage` (WRAP
     /// or UNWRAP) is set on it. RSA public keys and DES3 keys may have ENCRYPT instead of WRAP, and
     /// DES3 keys may have DECRYPT instead of UNWRAP. The built-in key encryption key allows both
     /// uses.
     pub(crate) fn wrapping_key(
         &self,
         handle: Handle,
-        attribute: Attribute,
+        usage: Attribute,
         permit: &mut QuorumPermit,
     ) -> Outcome<WrappingSecret> {
         if handle == KEY_ENCRYPTION_KEY {
-            return Ok(WrappingSecret::Aes(self.transport_key(handle, attribute, permit)?));
+            return Ok(WrappingSecret::Aes(self.transport_key(handle, usage, permit)?));
         }
 
-        let attribute = required_attribute(&self.open_key(handle)?.key, attribute);
+        let attribute = required_attribute(&self.open_key(handle)?.key, usage);
         let OpenKey { key, material } = self.key_for(handle, attribute, permit)?;
         match (key.class, key.key_type) {
             (Class::Secret, KeyType::Aes) => Ok(WrappingSecret::Aes(material)),

@@ -155,6 +155,8 @@ impl Admitted<'_> {
         })
     }
 
+    /// Sets how many officers must approve changes to `subject`, and consumes the approvals for
+    /// doing so.
     fn change_m_value(&mut self, subject: QuorumSubject, m_value: u8) -> Outcome<()> {
         self.officer()?;
         let allowed = self.session.client().officers_m_values();
@@ -167,11 +169,11 @@ impl Admitted<'_> {
         let node = self.nodes.session_node();
         let now = self.nodes.now();
         let UserChange { change, login, random } = self.session.change_as_user(node)?;
-        let mut values = m_values(&change.read(), &login.cluster_key)?;
+        let mut quorum_sizes = m_values(&change.read(), &login.cluster_key)?;
 
         // The client sets the quorum size on each node in turn. If it already equals `m_value`,
         // succeed without requiring approval again.
-        let old_m_value = values[index];
+        let old_m_value = quorum_sizes[index];
         if old_m_value == m_value {
             return Ok(());
         }
@@ -179,14 +181,14 @@ impl Admitted<'_> {
         // The quorum for changing quorums normally approves this. But a smaller group of officers
         // must not be able to lower a larger quorum, so that one approves its own reduction.
         let is_lowered = m_value < old_m_value;
-        let is_larger_quorum = old_m_value > values[index_of(QUORUM)?];
+        let is_larger_quorum = old_m_value > quorum_sizes[index_of(QUORUM)?];
         let approving_subject = if is_lowered && is_larger_quorum { subject } else { QUORUM };
         let quorum = officers_quorum(&change.read(), &login.cluster_key, approving_subject)?;
         permit.require_officers(approving_subject, quorum.m_value, quorum.users);
         permit.redeem(&change, login, now)?;
 
-        values[index] = m_value;
-        save_m_values(&change, values, &login.cluster_key, random)?;
+        quorum_sizes[index] = m_value;
+        save_m_values(&change, quorum_sizes, &login.cluster_key, random)?;
         Self::check_quorums(&change, &login.cluster_key)?;
         self.pending_event.write(&change, now, &self.nodes.everywhere(ReturnCode::SUCCESS))?;
         Ok(change.commit()?)
@@ -275,10 +277,12 @@ fn format_published_m_values(sealed: &[u8], values: [u8; 3]) -> String {
 
 /// Reads the unencrypted copy of the quorum sizes. If it is missing or stale, a login is required.
 pub(crate) fn published_m_values(view: &View<'_>) -> Outcome<[u8; 3]> {
+    // Until a size is set, each of the three quorums is a single officer.
     let Some(sealed) = view.blob(M_VALUES_RECORD)? else { return Ok([1; 3]) };
     let text = view.setting(PUBLISHED_M_VALUES_SETTING)?.unwrap_or_default();
 
-    // Skip the hash. Formatting the values again shows whether it is current.
+    // The text is `HASH M1 M2 M3`. It is current if formatting its numbers with the hash of
+    // `sealed` reproduces it.
     let numbers: Vec<u8> = text.split(' ').skip(1).filter_map(|word| word.parse().ok()).collect();
     match <[u8; 3]>::try_from(numbers) {
         Ok(values) if format_published_m_values(&sealed, values) == text => Ok(values),

@@ -13,8 +13,8 @@ use crate::session::tokens::{StoredToken, decode, load, seal_approvers, users_of
 use crate::store::{Change, UserRow};
 use crate::types::event::Action;
 use crate::types::{
-    Answer, Handle, LoginType, Milliseconds, Outcome, Refusal, ReturnCode, Service, TOKEN_LENGTH,
-    Token, UserId, UserType,
+    Answer, Handle, LoginType, Milliseconds, NodeId, Outcome, Refusal, ReturnCode, Service,
+    TOKEN_LENGTH, Token, UserId, UserType,
 };
 
 /// A request for a quorum token.
@@ -121,28 +121,12 @@ impl Admitted<'_> {
             }
 
             let node = hsm.nodes.session_node();
-            let now = hsm.nodes.now();
-            let LoggedIn { login, random, .. } = hsm.session.logged_in()?;
-            let mut token = Token {
-                service: request.service,
-                key: request.key,
-                requester,
-                session: login.session_id(node, random),
-                nonce: [0; 16],
-                created: now,
-            };
-            random.fill_bytes(&mut token.nonce);
-            let record = token.encode(&login.cluster_key);
-
-            let UserChange { change, login, random } = hsm.session.change_as_user(node)?;
-            make_room_for(&token, request.recreate, &change, &login.cluster_key)?;
-            let approvals = seal_approvers(&[], &record, &login.cluster_key, random)?;
-            change.insert_token(&record, &approvals)?;
-            hsm.pending_event.write(&change, now, &hsm.nodes.everywhere(ReturnCode::SUCCESS))?;
-            change.commit()?;
+            let token = hsm.new_token(request, requester, node)?;
+            let record = token.encode(&hsm.session.login()?.cluster_key);
+            hsm.store_token(&token, &record, node, request.recreate)?;
 
             let info = TokenInfo {
-                time_left: token.time_left(now),
+                time_left: token.time_left(token.created),
                 token,
                 requester: request.user_name.clone(),
                 approvers: Vec::new(),
@@ -150,6 +134,37 @@ impl Admitted<'_> {
             };
             Ok(IssuedToken { info, record })
         })
+    }
+
+    /// Builds a token with a random nonce, for this session on `node`.
+    fn new_token(&mut self, request: &GetToken, requester: UserId, node: NodeId) -> Outcome<Token> {
+        let created = self.nodes.now();
+        let LoggedIn { login, random, .. } = self.session.logged_in()?;
+        let session = login.session_id(node, random);
+
+        let mut nonce = [0; 16];
+        random.fill_bytes(&mut nonce);
+        Ok(Token { service: request.service, key: request.key, requester, session, nonce, created })
+    }
+
+    /// Stores and logs a new `token`, which is encoded in `record`. With `recreate`, it may replace
+    /// an expired one.
+    fn store_token(
+        &mut self,
+        token: &Token,
+        record: &[u8],
+        node: NodeId,
+        recreate: bool,
+    ) -> Outcome<()> {
+        let UserChange { change, login, random } = self.session.change_as_user(node)?;
+        make_room_for(token, recreate, &change, &login.cluster_key)?;
+
+        let no_approvers = seal_approvers(&[], record, &login.cluster_key, random)?;
+        change.insert_token(record, &no_approvers)?;
+
+        let statuses = self.nodes.everywhere(ReturnCode::SUCCESS);
+        self.pending_event.write(&change, token.created, &statuses)?;
+        Ok(change.commit()?)
     }
 
     /// Atomically adds `approvals` to each token in a token file. `records` is the file's contents,
@@ -250,13 +265,15 @@ impl Admitted<'_> {
             let mut infos = Vec::new();
             for StoredToken { token, approvers, .. } in load(&view, &login.cluster_key)? {
                 let time_left = token.time_left(now);
-                if time_left == 0 && Some(token.session) != login.session {
+                let is_from_this_session = Some(token.session) == login.session;
+                if time_left == 0 && !is_from_this_session {
                     continue;
                 }
 
                 let is_visible = if token.service.is_officers() {
                     is_officer && token.requester == login.user && token.is_valid_on(node)
                 } else {
+                    // A token for a key concerns only crypto users.
                     !is_officer
                 };
                 if !is_visible {
@@ -307,14 +324,14 @@ impl Admitted<'_> {
     }
 
     /// The number of approvals that a service needs, and the users who can give them.
-    fn quorum(&self, service: Service, key: Handle) -> Outcome<Quorum> {
+    fn quorum(&self, service: Service, handle: Handle) -> Outcome<Quorum> {
         if service.is_officers() {
             let login = self.login()?;
             let view = self.session.state().read();
-            return officers_quorum(&view, &login.cluster_key, (service, key));
+            return officers_quorum(&view, &login.cluster_key, (service, handle));
         }
 
-        let key = self.open_key(key)?.key;
+        let key = self.open_key(handle)?.key;
         let m_value = self.session.client().m_value(&key, service);
         Ok(Quorum { m_value, users: users_of(&key), approver: UserType::CryptoUser })
     }
@@ -329,8 +346,9 @@ fn make_room_for(
     change: &Change<'_>,
     cluster_key: &SealingKey,
 ) -> Outcome<()> {
+    let now = new.created;
     for StoredToken { row, token, .. } in load(&change.read(), cluster_key)? {
-        let is_expired = token.time_left(new.created) == 0;
+        let is_expired = token.time_left(now) == 0;
         if token.session != new.session {
             if is_expired {
                 change.delete_token(row)?;

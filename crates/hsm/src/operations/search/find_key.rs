@@ -21,6 +21,9 @@ const ALL: usize = i32::MAX as usize;
 /// The user ID that selects the keys of all users.
 const ALL_USERS: UserId = 0;
 
+/// For a search that leaves out no key types.
+const NO_HIDDEN_TYPES: &[KeyType] = &[];
+
 /// The users who may run a search.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum OpenTo {
@@ -178,6 +181,7 @@ impl Admitted<'_> {
                 hash.update(id.to_be_bytes());
             }
 
+            // A listing for all users reports every key as owned.
             let is_owner = user == ALL_USERS || owner == user;
             if is_owner || shared_with.contains(&user) {
                 keys.push((Handle(handle), is_owner));
@@ -208,17 +212,17 @@ impl Admitted<'_> {
     /// Reads the labels of all keys that the user can see, in the order of search results.
     fn read_labels(&self) -> Outcome<(Vec<String>, Vec<NodeStatus>)> {
         let request = FindKey::default();
-        let (handles, nodes) = self.matching_handles(&request, &[])?;
+        let (handles, nodes) = self.matching_handles(&request, NO_HIDDEN_TYPES)?;
 
-        let filter = self.search(&request, &[], self.login()?).filter;
-        let mut by_handle = HashMap::new();
+        let filter = self.build_search(&request, NO_HIDDEN_TYPES, self.login()?).filter;
+        let mut label_by_handle = HashMap::new();
         for store in [self.session.state(), self.session.session_keys()] {
             for (handle, _class, label) in store.read().newest_keys(&filter, ALL)? {
-                by_handle.insert(Handle(handle), label);
+                label_by_handle.insert(Handle(handle), label);
             }
         }
 
-        let labels = handles.iter().filter_map(|handle| by_handle.remove(handle)).collect();
+        let labels = handles.iter().filter_map(|handle| label_by_handle.remove(handle)).collect();
         Ok((labels, nodes))
     }
 
@@ -234,11 +238,11 @@ impl Admitted<'_> {
 
     /// Decrypts the attributes of the matching keys, in the order of search results.
     fn read_keys(&self, request: &FindKey) -> Outcome<(Vec<Key>, Vec<NodeStatus>)> {
-        let (handles, nodes) = self.matching_handles(request, &[])?;
+        let (handles, nodes) = self.matching_handles(request, NO_HIDDEN_TYPES)?;
         let user = self.user()?;
 
         // Read the rows with one query per store, instead of one per handle.
-        let search = self.search(request, &[], self.login()?);
+        let search = self.build_search(request, NO_HIDDEN_TYPES, self.login()?);
         let mut rows = HashMap::new();
         for &persistence in request.stores() {
             for row in self.session.store(persistence).read().rows_of_keys(&search)? {
@@ -270,13 +274,13 @@ impl Admitted<'_> {
     fn first_matches(
         &self,
         request: &FindKey,
-        hidden: &[KeyType],
+        hidden_types: &[KeyType],
         limit: Option<usize>,
         open_to: OpenTo,
     ) -> Outcome<KeyPage> {
         self.check()?;
         let login = self.session.login()?;
-        let search = self.search(request, hidden, login);
+        let search = self.build_search(request, hidden_types, login);
 
         // With a `limit`, the total comes from a count in the database. That count can be wrong if
         // a node is missing keys or no user is logged in, so ignore `limit` in those cases and read
@@ -293,6 +297,7 @@ impl Admitted<'_> {
             self.user()?;
         }
 
+        // Keys can be shared only with crypto users, so nothing matches any other user.
         if !self.are_crypto_users(&request.shared_with)? {
             return Ok(KeyPage { handles: Vec::new(), total: 0 });
         }
@@ -307,17 +312,18 @@ impl Admitted<'_> {
         limit: Option<usize>,
     ) -> Outcome<KeyPage> {
         let mut handles = Vec::new();
-        let mut unread = 0;
+        let mut unread_count = 0;
         for &persistence in request.stores() {
             let view = self.session.store(persistence).read();
             let matches = view.find_matches(search, limit)?;
             let may_have_more = limit == Some(matches.len());
             if may_have_more {
                 let count = usize::try_from(view.count_matches(search)?).unwrap_or(ALL);
-                unread += count.saturating_sub(matches.len());
+                unread_count += count.saturating_sub(matches.len());
             }
             handles.extend(matches);
         }
+        // Keep only the keys that a responding node holds.
         handles = self.held(handles)?;
 
         // If no user is logged in, add the public keys that anyone can read. Skip them if the
@@ -326,18 +332,20 @@ impl Admitted<'_> {
             handles.extend(self.public_keys_of_guest(search, request.check_value.as_deref())?);
         }
 
+        // Merge the stores' results in serial number order.
         let mut handles: Vec<_> = handles.into_iter().map(Handle).collect();
         handles.sort_by_key(|handle| (handle.serial(), handle.0));
         handles.dedup();
-        Ok(KeyPage { total: handles.len() + unread, handles })
+        Ok(KeyPage { total: handles.len() + unread_count, handles })
     }
 
     /// Builds the database search for `request`, limited to the keys that `login` can see.
-    fn search(&self, request: &FindKey, hidden: &[KeyType], login: &Login) -> KeySearch {
+    fn build_search(&self, request: &FindKey, hidden: &[KeyType], login: &Login) -> KeySearch {
+        // Besides owned and shared keys, a user can see all public keys.
         let visible_to = |user: UserId| (user, Class::Public.number());
         let is_officer = LoginType::of(login.user_type()) == LoginType::CryptoOfficer;
         let check_value = request.check_value.as_ref();
-        let others = request.shared_with.iter().copied().filter(|other| *other != login.user);
+        let other_users = request.shared_with.iter().copied().filter(|other| *other != login.user);
 
         // Hide ML-DSA keys from the SDK 3 tools, which don't support them.
         let mut hidden_types: Vec<_> = hidden.iter().map(|key_type| key_type.number()).collect();
@@ -352,11 +360,12 @@ impl Admitted<'_> {
                 key_type: request.key_type,
                 label: request.label.clone(),
                 id: request.id.clone(),
+                // The request's `shared_with` is covered by `also_visible_to`.
                 shared_with: Vec::new(),
                 modulus: request.modulus.clone(),
                 check_value: check_value.map(|value| check_value_mac(value, &login.cluster_key)),
             },
-            also_visible_to: others.map(visible_to).collect(),
+            also_visible_to: other_users.map(visible_to).collect(),
             hidden_types,
             owner: None,
         }

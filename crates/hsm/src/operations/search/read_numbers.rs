@@ -25,7 +25,7 @@ impl Admitted<'_> {
         };
 
         match self.export(handle, is_readable) {
-            Answer { value: Some(der), .. } => Answer::local(numbers(&key, &der)),
+            Answer { value: Some(der), .. } => Answer::local(secret_components(&key, &der)),
             Answer { status, .. } => Answer { status, value: None },
         }
     }
@@ -40,8 +40,8 @@ impl Admitted<'_> {
                 return Err(ReturnCode::USE_NOT_PERMITTED.into());
             }
 
-            let numbers = numbers(&open.key, &open.material)?.into_iter();
-            Ok(numbers.map(|(attribute, number)| (attribute, number.len())).collect())
+            let components = secret_components(&open.key, &open.material)?.into_iter();
+            Ok(components.map(|(attribute, number)| (attribute, number.len())).collect())
         })
     }
 }
@@ -51,7 +51,8 @@ fn is_readable(key: &Key) -> bool {
 }
 
 /// Splits the private key `der` into its secret components, each with its attribute number.
-fn numbers(key: &Key, der: &[u8]) -> Outcome<Vec<(AttributeNumber, Number)>> {
+fn secret_components(key: &Key, der: &[u8]) -> Outcome<Vec<(AttributeNumber, Number)>> {
+    // Only ML-DSA keys have a parameter set.
     if let Some(set) = key.parameter_set() {
         let [seed, value] = set.seed_and_key(der)?;
         return Ok(vec![(SEED, seed), (VALUE, value)]);
@@ -61,6 +62,7 @@ fn numbers(key: &Key, der: &[u8]) -> Outcome<Vec<(AttributeNumber, Number)>> {
         return Ok((PRIVATE_EXPONENT..).zip(rsa::secret_numbers(der)?).collect());
     }
 
+    // Any other key has a single secret number.
     let (_, scalar) = PrivateKey::scalar(der)?;
     Ok(vec![(VALUE, scalar)])
 }

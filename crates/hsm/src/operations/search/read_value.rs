@@ -36,9 +36,7 @@ impl Admitted<'_> {
         self.prepare_audit_event(Action::Wrap, handle);
         self.answering_locally(|hsm| {
             let open = hsm.open_own_key(handle)?;
-            if !open.key.token {
-                hsm.pending_event.withdraw();
-            }
+            hsm.pending_event.withdraw_if_session_key(&open.key);
             if !is_readable(&open.key) || !open.key.can_leave_in_clear() {
                 return Err(ReturnCode::USE_NOT_PERMITTED.into());
             }

@@ -44,12 +44,12 @@ impl Admitted<'_> {
             let check_value = symmetric::check_value(kind, &bytes)?;
             hsm.redeem(&mut permit)?;
 
-            let mut new =
+            let mut derived =
                 new_key::secret(template, owner, Origin::Generated, key_type, check_value, bytes);
             if template.inherits_history {
-                inherit_history(&mut new.key, &base_key.key);
+                inherit_history(&mut derived.key, &base_key.key);
             }
-            hsm.create_key(new)
+            hsm.create_key(derived)
         })
     }
 }

@@ -49,9 +49,7 @@ impl Admitted<'_> {
             if open.key.key_type != KeyType::Aes {
                 return Err(Refusal::arguments(format!("{handle} is not an AES key")));
             }
-            if !open.key.token {
-                hsm.pending_event.withdraw();
-            }
+            hsm.pending_event.withdraw_if_session_key(&open.key);
             hsm.redeem(&mut permit)?;
 
             let parameters = Parameters { initialization_vector: vector, ..Parameters::default() };

@@ -22,18 +22,19 @@ impl Admitted<'_> {
         message: &[u8],
     ) -> Answer<Vec<u8>> {
         let mut answer = self.answering(|hsm| {
-            let open = hsm.open_key(handle)?;
-            let mechanism = compatible_mechanism(mechanism, &open.key, Class::Private)?;
-            let padded_length = hsm.padded_signature_length(&open.key);
+            let private_key = hsm.open_key(handle)?.key;
+            let mechanism = compatible_mechanism(mechanism, &private_key, Class::Private)?;
+            let padded_length = hsm.padded_signature_length(&private_key);
 
             let no_further_check = |_: &Key| Ok(());
             hsm.sign_with_permit(handle, no_further_check, |session, open| {
-                let (key, random) = session.signing_key(handle, &open.material)?;
-                let mut signature = key.sign(mechanism, message, random)?;
+                let (signer, random) = session.signing_key(handle, &open.material)?;
+                let mut signature = signer.sign(mechanism, message, random)?;
+                // To test how a script handles it, an ECDSA signature may be padded with zeros.
                 if let Some(length) = padded_length {
                     // Some signatures leave no room for padding, so sign until one does.
                     while signature.len() >= length {
-                        signature = key.sign(mechanism, message, random)?;
+                        signature = signer.sign(mechanism, message, random)?;
                     }
                     signature.resize(length, 0);
                 }
@@ -61,8 +62,9 @@ impl Admitted<'_> {
         signature: &[u8],
     ) -> Answer<Verdict> {
         let mut answer = Answer::of(|| {
-            let open = self.open_key(handle)?;
-            let mechanism = compatible_mechanism(mechanism, &open.key, Class::Public)?;
+            // A mismatched mechanism takes precedence over a key that doesn't allow verifying.
+            let key = self.open_key(handle)?.key;
+            let mechanism = compatible_mechanism(mechanism, &key, Class::Public)?;
 
             // All users can use public keys, so no quorum token is needed.
             let open = self.key_for(handle, Attribute::Verify, &mut self.permit())?;
@@ -80,13 +82,13 @@ impl Admitted<'_> {
     /// arguments) if the scheme is incompatible with the key or the data.
     pub fn sign_with(
         &mut self,
-        key: Handle,
+        handle: Handle,
         scheme: SignatureScheme,
         data: &[u8],
     ) -> Answer<Vec<u8>> {
         self.answering(|hsm| {
             let check = |key: &Key| scheme.check(key, Class::Private);
-            hsm.sign_with_permit(key, check, |session, open| scheme.sign(session, open, data))
+            hsm.sign_with_permit(handle, check, |session, open| scheme.sign(session, open, data))
         })
     }
 

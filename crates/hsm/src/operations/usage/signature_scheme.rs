@@ -49,17 +49,13 @@ impl SignatureScheme {
     /// causes an error during signing or verification instead.
     pub(crate) fn check(self, key: &Key, half: Class) -> Outcome<()> {
         let fits = match self {
-            Self::Hash(HashScheme::Pss(hash, salt)) => {
+            Self::Hash(HashScheme::Pss(hash, salt_length)) => {
                 let longest = hash.longest_salt(&key.modulus);
-                if salt > longest {
-                    let reason =
-                        format!("the salt of this key's signatures has up to {longest} bytes");
-                    return Err(Refusal::arguments(reason));
-                }
-                true
+                return check_salt_length(salt_length, longest);
             }
             Self::Hash(_) | Self::Block => true,
             Self::Message(MessageScheme::Ed25519) => key.is_edwards() && key.class == half,
+            // The other message schemes need an ML-DSA key, which has a parameter set.
             Self::Message(_) => key.parameter_set().is_some() && key.class == half,
             // HMAC accepts any type of secret key.
             Self::Mac(MacScheme::Hmac(_)) => key.class == Class::Secret,
@@ -70,6 +66,7 @@ impl SignatureScheme {
         if fits { Ok(()) } else { Err(Reason::OtherType(key.handle).into()) }
     }
 
+    /// Signs `data` with the key `open`, or computes its MAC.
     pub(super) fn sign(
         self,
         session: &mut Session,
@@ -85,6 +82,7 @@ impl SignatureScheme {
                 let (key, random) = session.signing_key(open.key.handle, &open.material)?;
                 key.sign_block(data, random)?
             }
+            // An ML-DSA key has a parameter set, and an Ed25519 key has none.
             Self::Message(scheme) => match open.key.parameter_set() {
                 Some(set) => set.sign(&open.material, scheme.message(data), session.random())?,
                 None => {
@@ -96,10 +94,13 @@ impl SignatureScheme {
         })
     }
 
+    /// Returns whether `signature` is a valid signature or MAC of `data` for the key `open`.
     pub(crate) fn verify(self, open: &OpenKey, data: &[u8], signature: &[u8]) -> Outcome<bool> {
         Ok(match self {
             Self::Hash(scheme) => signed_hash::verify(&open.material, scheme, data, signature)?,
             Self::Block => bare_rsa::verify(&open.material, data, signature)?,
+            // An ML-DSA key has a parameter set. An Ed25519 key has none, and keeps its point in
+            // `modulus`.
             Self::Message(scheme) => match open.key.parameter_set() {
                 Some(set) => set.verify(&open.material, scheme.message(data), signature)?,
                 None => ed25519::verify(&open.key.modulus, data, signature),
@@ -109,6 +110,14 @@ impl SignatureScheme {
             }
         })
     }
+}
+
+fn check_salt_length(length: usize, longest: usize) -> Outcome<()> {
+    if length > longest {
+        let reason = format!("the salt of this key's signatures has up to {longest} bytes");
+        return Err(Refusal::arguments(reason));
+    }
+    Ok(())
 }
 
 #[cfg(test)]

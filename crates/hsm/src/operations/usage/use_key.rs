@@ -68,6 +68,7 @@ impl Admitted<'_> {
         }
 
         match attribute {
+            // Even a weak key may verify signatures.
             Attribute::Verify => {}
             // Data that Triple DES protected before it was forbidden must remain readable.
             Attribute::Decrypt | Attribute::Unwrap => {
@@ -98,9 +99,7 @@ impl Admitted<'_> {
         permit: &mut QuorumPermit,
     ) -> Outcome<OpenKey> {
         let open = self.open_own_key(handle)?;
-        if !open.key.token {
-            self.pending_event.withdraw();
-        }
+        self.pending_event.withdraw_if_session_key(&open.key);
         if !open.key.booleans.has(Attribute::Extractable) {
             return Err(ReturnCode::NOT_EXTRACTABLE.into());
         }

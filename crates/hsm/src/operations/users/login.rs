@@ -153,11 +153,11 @@ impl Admitted<'_> {
         name: &str,
         password: &str,
     ) -> Vec<NodeStatus> {
-        let mut nodes = self.nodes.everywhere(ReturnCode::SUCCESS);
+        let mut statuses = self.nodes.everywhere(ReturnCode::SUCCESS);
         let verified_user = user_on(self.nodes.session_node(), users, login_type, name);
         let verified_salt = verified_user.map(|user| user.salt);
 
-        for status in nodes.iter_mut().filter(|status| status.code.is_success()) {
+        for status in statuses.iter_mut().filter(|status| status.code.is_success()) {
             status.code = match user_on(status.node, users, login_type, name) {
                 None => self.nodes.settings().firmware.unknown_user(),
                 // Equal salts mean equal passwords, so there is no need to hash it again.
@@ -165,9 +165,10 @@ impl Admitted<'_> {
                 Some(user) => try_password(&user, password),
             };
         }
-        nodes
+        statuses
     }
 
+    /// Lists the users on the session's node.
     fn known_users(&self) -> Outcome<Vec<User>> {
         self.check()?;
 
@@ -185,6 +186,8 @@ impl Admitted<'_> {
         Ok(list)
     }
 
+    /// Registers `key` as the quorum key of the user `name`, who authenticates with `password`
+    /// instead of logging in.
     fn register_with_password(
         &mut self,
         name: &str,
@@ -210,6 +213,7 @@ impl Admitted<'_> {
         let current_users = users::list(&change.read())?;
         users::check(&current_users, cluster_key)?;
 
+        // Each new password has a new salt, so the salt reveals a change since authentication.
         let verified_salt = salt_on(node, &rows_at_login, login.user);
         if salt_on(node, &current_users.rows, login.user) != verified_salt {
             // The user was deleted, or their password or second factor changed. Abandon the

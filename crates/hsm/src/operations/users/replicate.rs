@@ -1,8 +1,6 @@
 //! Replicates users to a cloned cluster. Both clusters must have the same cluster key, as clones
 //! do.
 
-use std::cell::Cell;
-
 use crate::cluster::{hsm_type, users};
 use crate::crypto::seal::SealingKey;
 use crate::operations::users::manage_users::ApprovalRule;
@@ -38,6 +36,7 @@ impl Admitted<'_> {
     /// Stores a copy of `user`, who comes from another cluster. Does nothing if all nodes already
     /// have an up-to-date copy.
     fn store_replica(&mut self, login_type: LoginType, user: &UserRow) -> Outcome<()> {
+        // A lockout is replicated, but a smaller number of failed logins isn't.
         let login_failures = if is_locked(user) { user.login_failures } else { 0 };
         let copy = UserRow { node: None, login_failures, ..user.clone() };
         loop {
@@ -57,23 +56,36 @@ impl Admitted<'_> {
 
             // If the user table changes before it is locked, another process may have just
             // replicated this user. In that case, abandon the attempt and start over.
-            let is_outdated = Cell::new(false);
-            let outcome = self.change_users(ApprovalRule::Once, None, |change, cluster_key, _| {
-                is_outdated.set(change.read().user_rows()? != rows);
-                if is_outdated.get() {
-                    return Err(ReturnCode::IN_PROGRESS.into());
-                }
-
-                if copy.quorum_key.is_some() {
-                    let key = users::quorum_key(&copy, cluster_key)?;
-                    users::check_key_is_unique(&change.read(), &key, copy.id, cluster_key)?;
-                }
-                Ok(copy.clone())
-            });
-            if !is_outdated.get() {
-                return outcome;
+            if self.store_unless_changed(&copy, &rows)? {
+                return Ok(());
             }
         }
+    }
+
+    /// Stores `user` on all nodes. Returns false, and stores nothing, if the user table no longer
+    /// consists of `expected_rows`.
+    fn store_unless_changed(&mut self, user: &UserRow, expected_rows: &[UserRow]) -> Outcome<bool> {
+        let all_nodes = None;
+        let mut is_outdated = false;
+        let outcome = self.change_users(ApprovalRule::Once, all_nodes, |change, cluster_key, _| {
+            if change.read().user_rows()? != expected_rows {
+                is_outdated = true;
+                // The error only aborts the transaction, and never reaches the caller.
+                return Err(ReturnCode::IN_PROGRESS.into());
+            }
+
+            if user.quorum_key.is_some() {
+                let key = users::quorum_key(user, cluster_key)?;
+                users::check_key_is_unique(&change.read(), &key, user.id, cluster_key)?;
+            }
+            Ok(user.clone())
+        });
+
+        if is_outdated {
+            return Ok(false);
+        }
+        outcome?;
+        Ok(true)
     }
 
     /// Returns true if all nodes already have the replicated user `copy`, with the same password
@@ -83,9 +95,10 @@ impl Admitted<'_> {
         // their password-encrypted record. An ID conflict is therefore an error.
         let conflict = |reason: &str| Refusal::explained(ReturnCode::USER_EXISTS, reason.into());
 
-        let latest = known_to(rows, None);
-        let Some(namesake) = latest.iter().find(|row| has_name(row, &copy.name)) else {
-            if rows.iter().any(|row| row.id == copy.id && row.name != copy.name) {
+        let current_users = known_to(rows, None);
+        let Some(existing_user) = current_users.iter().find(|row| has_name(row, &copy.name)) else {
+            let is_id_taken = rows.iter().any(|row| row.id == copy.id && row.name != copy.name);
+            if is_id_taken {
                 return Err(conflict(
                     "the destination has given the number of this user to somebody else: create \
                      the user there",
@@ -95,10 +108,10 @@ impl Admitted<'_> {
         };
 
         let cluster_key = &self.login()?.cluster_key;
-        if account_of(namesake, cluster_key)? != account_of(copy, cluster_key)? {
+        if account_of(existing_user, cluster_key)? != account_of(copy, cluster_key)? {
             return Err(Reason::OtherVersion.into());
         }
-        if namesake.id != copy.id {
+        if existing_user.id != copy.id {
             return Err(conflict(
                 "the user was created in both clusters, so the password can't be copied: set it \
                  there",
@@ -126,6 +139,7 @@ impl Admitted<'_> {
         self.officer()?;
         destination.officer()?;
         self.check_same_cluster_key(destination)?;
+        // A user can't be replicated from hsm2m.medium to the older hsm1.medium.
         if hsm_type::is_hsm1(&destination.session.state().read())?
             && self.session.hsm_type()? == HsmType::Hsm2m
         {

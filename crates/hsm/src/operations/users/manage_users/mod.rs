@@ -153,30 +153,29 @@ impl Admitted<'_> {
                 return Ok(());
             }
 
-            let UserRow { id, user_type, .. } = find_user_by_name(&rows, login_type, name)?;
+            let UserRow { id, user_type: old_type, .. } =
+                find_user_by_name(&rows, login_type, name)?;
             let is_own_account = id == login.user;
             if !is_own_account {
+                // Fails unless an officer is logged in.
                 hsm.officer()?;
             }
 
-            let user_type = match UserType::from_number(user_type) {
-                Some(UserType::PrecryptoOfficer) => UserType::CryptoOfficer,
-                Some(user_type) => user_type,
-                None => return Err(ReturnCode::RECORD_DAMAGED.into()),
-            };
+            let user_type = type_after_password_change(old_type)?;
 
             let approval = if is_own_account { ApprovalRule::Never } else { ApprovalRule::Once };
-            let target = if applies_to_all_nodes { None } else { Some(node) };
-            hsm.change_users(approval, target, |change, cluster_key, random| {
+            let target_node = if applies_to_all_nodes { None } else { Some(node) };
+            hsm.change_users(approval, target_node, |change, cluster_key, random| {
                 let user = reread_user(change, node, id)?;
-                let mut row = credentials
+                let row = credentials
                     .password
                     .row(user.id, &user.name, user_type, cluster_key, random)?;
-                credentials.carry_over_key(user, &mut row)?;
+                let row = credentials.carry_over_key(user, row)?;
                 credentials.with_second_factor(row, change, cluster_key, random)
             })?;
 
             if is_own_account {
+                // The change may have promoted the logged-in user.
                 hsm.session.login()?.set_user_type(user_type);
             }
             Ok(())
@@ -204,7 +203,8 @@ impl Admitted<'_> {
             let other_nodes: Vec<_> = nodes.filter(|other| *other != node).collect();
             hsm.change_users(ApprovalRule::Once, Some(node), |change, cluster_key, _| {
                 let user = reread_user(change, node, id)?;
-                check_keys(&change.read(), id, cluster_key)?;
+                check_keys_stay_usable(&change.read(), id, cluster_key)?;
+                // Keep the user's private objects until the last node deletes the user.
                 if !exists_on_any(&change.read(), &other_nodes, id)? {
                     certificates::delete_private_objects(change, id)?;
                 }
@@ -238,6 +238,7 @@ impl Admitted<'_> {
         self.answering_everywhere(|hsm| {
             hsm.officer()?;
             let source = hsm.nodes.session_node();
+            // This lookup is only for the audit log. The transaction reports a missing user.
             let rows = hsm.session.state().read().users_on(source)?;
             if let Some(row) = rows.iter().find(|row| row.id == user)
                 && let Some(user_type) = users::user_type(row)
@@ -266,12 +267,12 @@ impl Admitted<'_> {
         self.prepare_user_event(action, login_type, name);
     }
 
-    /// Writes a new version of a user on one node, or on all of them. Fails without changing
-    /// anything if required approvals are missing.
+    /// Writes a new version of a user on `target_node`, or on all nodes if that is `None`. Fails
+    /// without changing anything if required approvals are missing.
     pub(crate) fn change_users(
         &mut self,
         approval: ApprovalRule,
-        node: Option<NodeId>,
+        target_node: Option<NodeId>,
         build_row: impl FnOnce(&Change<'_>, &SealingKey, &mut Random) -> Outcome<UserRow>,
     ) -> Outcome<()> {
         self.nodes.check_writable()?;
@@ -279,7 +280,7 @@ impl Admitted<'_> {
         let session_node = self.nodes.session_node();
         let now = self.nodes.now();
         let all_nodes = self.nodes.settings().nodes.iter().map(|node| node.id);
-        let statuses = match node {
+        let statuses = match target_node {
             Some(node) => vec![NodeStatus { node, code: ReturnCode::SUCCESS }],
             None => self.nodes.everywhere(ReturnCode::SUCCESS),
         };
@@ -300,14 +301,9 @@ impl Admitted<'_> {
             permit.redeem(&change, login, now)?;
         }
 
-        if let Some(node) = node {
-            users::put_on(&change, node, all_nodes, &row)?;
-        } else {
-            // Replace every node's own version of the user with one shared row.
-            for node in all_nodes {
-                change.delete_user_row(row.id, Some(node))?;
-            }
-            change.put_user(&row)?;
+        match target_node {
+            Some(node) => users::put_on(&change, node, all_nodes, &row)?,
+            None => put_on_all(&change, all_nodes, &row)?,
         }
 
         Self::check_quorums(&change, cluster_key)?;
@@ -321,16 +317,16 @@ impl Credentials {
     /// Copies a user's public key from the `old` row to the `new` one, unless these credentials
     /// remove it. A user's second factor and quorum key are the same public key, so removing the
     /// second factor removes both.
-    fn carry_over_key(&self, old: UserRow, new: &mut UserRow) -> Outcome<()> {
-        new.second_factor = old.second_factor && self.keeps_factor;
-        if new.second_factor && self.drops_quorum_key {
+    fn carry_over_key(&self, old: UserRow, new: UserRow) -> Outcome<UserRow> {
+        let has_factor = old.second_factor && self.keeps_factor;
+        if has_factor && self.drops_quorum_key {
             let reason = "one key is the second factor and approves operations: deregister both";
             return Err(Refusal::explained(ReturnCode::INVALID_STATE, reason.into()));
         }
 
         let drops_factor = old.second_factor && !self.keeps_factor;
-        new.quorum_key = if drops_factor || self.drops_quorum_key { None } else { old.quorum_key };
-        Ok(())
+        let quorum_key = if drops_factor || self.drops_quorum_key { None } else { old.quorum_key };
+        Ok(UserRow { second_factor: has_factor, quorum_key, ..new })
     }
 
     /// Returns `row` with these credentials' second factor added, if they include one.
@@ -367,6 +363,15 @@ fn check_new_user(view: &View<'_>, node: NodeId, name: &str) -> Outcome<()> {
     Ok(())
 }
 
+/// A new password promotes the precrypto officer. All other users keep their type.
+fn type_after_password_change(type_number: u8) -> Outcome<UserType> {
+    match UserType::from_number(type_number) {
+        Some(UserType::PrecryptoOfficer) => Ok(UserType::CryptoOfficer),
+        Some(user_type) => Ok(user_type),
+        None => Err(ReturnCode::RECORD_DAMAGED.into()),
+    }
+}
+
 /// Whether any of the `nodes` has `user`.
 fn exists_on_any(view: &View<'_>, nodes: &[NodeId], user: UserId) -> Outcome<bool> {
     let rows = view.user_rows()?;
@@ -387,12 +392,12 @@ fn reread_user(change: &Change<'_>, node: NodeId, user: UserId) -> Outcome<UserR
 
 /// Checks that deleting a user won't make any key unusable. The user must own no keys, and each key
 /// that is shared with them must still be able to reach its quorum without them.
-fn check_keys(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcome<()> {
+fn check_keys_stay_usable(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcome<()> {
     let mut remaining_users = view.users()?;
     remaining_users.retain(|row| row.id != user);
 
-    let shared = KeyFilter { shared_with: vec![user], ..KeyFilter::default() };
-    for handle in view.find_keys(&shared)? {
+    let shared_with_user = KeyFilter { shared_with: vec![user], ..KeyFilter::default() };
+    for handle in view.find_keys(&shared_with_user)? {
         // Skip damaged keys. They are already unusable, so they shouldn't prevent deleting the
         // user.
         let Some(row) = unless_damaged(view.key(handle))?.flatten() else { continue };
@@ -400,20 +405,33 @@ fn check_keys(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcom
             continue;
         };
 
-        let left = tokens::count_approvers(&key, &remaining_users);
+        let approvers_left = tokens::count_approvers(&key, &remaining_users);
         let m_value = key.highest_m_value();
-        if m_value > 1 && left < usize::from(m_value) {
+        if m_value > 1 && approvers_left < usize::from(m_value) {
             let reason = format!(
-                "key {handle} needs {m_value} approvals and would have {left} users: share it with \
-                 somebody else first"
+                "key {handle} needs {m_value} approvals and would have {approvers_left} users: \
+                 share it with somebody else first"
             );
             return Err(Refusal::explained(ReturnCode::M_VALUE_TOO_LARGE, reason));
         }
     }
 
-    let owned = view.count_matches(&KeySearch { owner: Some(user), ..KeySearch::default() })?;
+    let owned_count =
+        view.count_matches(&KeySearch { owner: Some(user), ..KeySearch::default() })?;
 
-    if owned > 0 { Err(ReturnCode::USER_OWNS_KEYS.into()) } else { Ok(()) }
+    if owned_count > 0 { Err(ReturnCode::USER_OWNS_KEYS.into()) } else { Ok(()) }
+}
+
+/// Replaces every node's own version of a user with one shared `row`.
+fn put_on_all(
+    change: &Change<'_>,
+    nodes: impl Iterator<Item = NodeId>,
+    row: &UserRow,
+) -> Outcome<()> {
+    for node in nodes {
+        change.delete_user_row(row.id, Some(node))?;
+    }
+    Ok(change.put_user(row)?)
 }
 
 /// The ID for a new user. IDs of deleted users aren't reused, because keys may refer to them.
