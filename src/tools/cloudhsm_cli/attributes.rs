@@ -59,6 +59,7 @@ impl Serialize for Attributes {
 }
 
 impl Attributes {
+    /// Lists a key's attributes in display order.
     pub fn from_key(key: &Key) -> Self {
         let mut attributes = Self(Vec::new());
         attributes.add("key-type", name_of(&KEY_TYPES, key.type_number()));
@@ -69,21 +70,7 @@ impl Attributes {
         }
         attributes.add("class", name_of(&CLASSES, key.class.number()));
 
-        for (name, attribute) in BOOLEANS {
-            // The ML-DSA algorithm is listed among the booleans, just before `sensitive`.
-            if name == "sensitive"
-                && let Some(set) = key.parameter_set()
-            {
-                attributes.add("mldsa-algorithm", format!("ML-DSA-{}", set.number()));
-            }
-            let value = match attribute {
-                Some(Attribute::Token) => key.token,
-                Some(attribute) => key.booleans.has(attribute),
-                None => key.is_modifiable(),
-            };
-            attributes.add(name, value);
-        }
-
+        attributes.add_booleans(key);
         attributes.add("key-length-bytes", length(key));
         match key.key_type {
             KeyType::Rsa => {
@@ -100,6 +87,24 @@ impl Attributes {
             _ => {}
         }
         attributes
+    }
+
+    fn add_booleans(&mut self, key: &Key) {
+        for (name, attribute) in BOOLEANS {
+            // The ML-DSA algorithm is listed among the booleans, just before `sensitive`.
+            if name == "sensitive"
+                && let Some(parameter_set) = key.parameter_set()
+            {
+                self.add("mldsa-algorithm", format!("ML-DSA-{}", parameter_set.number()));
+            }
+            let value = match attribute {
+                Some(Attribute::Token) => key.token,
+                Some(attribute) => key.booleans.has(attribute),
+                // Only `modifiable` has no `Attribute` variant.
+                None => key.is_modifiable(),
+            };
+            self.add(name, value);
+        }
     }
 
     /// An attribute's value in filter syntax, or `None` if the key doesn't have the attribute.
@@ -263,11 +268,12 @@ pub fn octet_string_content(encoded: Vec<u8>) -> Vec<u8> {
 
 /// The length of a key in bytes. The ML-DSA private key sizes are from FIPS 204, table 2.
 fn length(key: &Key) -> u32 {
-    let Some(set) = key.parameter_set() else { return key.value_length };
+    let Some(ml_dsa_set) = key.parameter_set() else { return key.value_length };
     if key.class == Class::Public {
+        // An ML-DSA key keeps its public key in `modulus`.
         return key.modulus.len() as u32;
     }
-    match set {
+    match ml_dsa_set {
         ParameterSet::MlDsa44 => 2560,
         ParameterSet::MlDsa65 => 4032,
         ParameterSet::MlDsa87 => 4896,

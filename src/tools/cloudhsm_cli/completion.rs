@@ -17,22 +17,14 @@ pub fn next(words: &[Word], known: &CompletionSource) -> NextWord {
 
 /// Returns what can follow the `arguments` that have been typed for `command`.
 fn expected_after(command: &Command, arguments: &[Word], known: &CompletionSource) -> Expected {
-    let last_option = arguments.iter().rev().find_map(|word| option_of(command, word));
-    let ends_with_option = arguments.last().is_some_and(|word| option_of(command, word).is_some());
-
     let mut choices = Vec::new();
-    if let Some(option) = last_option
-        && option.get_action().takes_values()
-    {
-        let accepts_value = ends_with_option || takes_several(option);
-        if accepts_value {
-            if option.get_value_hint() == ValueHint::AnyPath {
-                return Expected::File;
-            }
-            choices = option_values(command, option, known);
+    if let Some(option) = option_accepting_value(command, arguments) {
+        if option.get_value_hint() == ValueHint::AnyPath {
+            return Expected::File;
         }
+        choices = option_values(command, option, known);
         // The option needs a value before anything else can follow.
-        if ends_with_option {
+        if ends_with_option(command, arguments) {
             return Expected::Names(choices);
         }
     }
@@ -44,6 +36,17 @@ fn expected_after(command: &Command, arguments: &[Word], known: &CompletionSourc
     }
     choices.extend(unused_options(command, arguments));
     Expected::Names(choices)
+}
+
+/// Returns the last option in `arguments`, if the next word can be a value of it.
+fn option_accepting_value<'c>(command: &'c Command, arguments: &[Word]) -> Option<&'c Arg> {
+    let option = arguments.iter().rev().find_map(|word| option_of(command, word))?;
+    let has_room = ends_with_option(command, arguments) || takes_several(option);
+    if option.get_action().takes_values() && has_room { Some(option) } else { None }
+}
+
+fn ends_with_option(command: &Command, arguments: &[Word]) -> bool {
+    arguments.last().is_some_and(|word| option_of(command, word).is_some())
 }
 
 fn unused_options(command: &Command, arguments: &[Word]) -> Vec<Choice> {

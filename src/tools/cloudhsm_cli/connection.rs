@@ -77,17 +77,20 @@ impl Connection {
         // A login checks one signature. The main session gets the first, so check each of the
         // others in a temporary session.
         for factor in factors.iter().skip(1) {
-            let session = self.client.cluster.session();
-            let mut session = session.map_err(|error| Failure::new(error.to_string()))?;
+            let mut temporary_session =
+                self.client.cluster.session().map_err(|error| Failure::new(error.to_string()))?;
             let attempt = Attempt { factor: Some(*factor), ..Attempt::default() };
-            let mut request = session.begin_without_fault();
-            request.log_in_with(role, name, password, attempt).into_result()?;
+            temporary_session
+                .begin_without_fault()
+                .log_in_with(role, name, password, attempt)
+                .into_result()?;
         }
 
         let login =
             RequestInfo { user: Some(name), ..request(fault_names::LOGIN, Operation::Login) };
         let attempt = Attempt { factor: factors.first().copied(), ..Attempt::default() };
         let answer = self.session().begin(login).log_in_with(role, name, password, attempt);
+        // An unknown user gets the same error as a wrong password.
         if answer.status.code == ReturnCode::UNKNOWN_USER {
             return Err(Status::local(ReturnCode::LOGIN_FAILURE).into());
         }
@@ -140,37 +143,21 @@ impl Connection {
             None => self.nodes.iter_mut().map(Session::begin_without_fault).collect(),
         };
 
-        let mut values = Vec::new();
-        let mut first_error = None;
-        let mut missed = Vec::new();
+        let mut results = NodeResults::new();
         for (node, mut node_request) in ids.into_iter().zip(node_requests) {
             let answer = send(&mut node_request);
-            let code = answer.status.code;
-            if !code.is_success() && !UP_TO_DATE.contains(&code) {
-                missed.push(node);
+            if answer.value.is_none() {
+                check_can_continue(&mut self.client, &answer.status)?;
             }
-            match answer.into_result() {
-                Ok(value) => values.push(value),
-                Err(status) => {
-                    check_can_continue(&mut self.client, &status)?;
-                    if first_error.is_none() {
-                        first_error = Some(status);
-                    }
-                }
-            }
+            results.add(node, answer);
         }
+        results.check_any_succeeded()?;
 
-        if values.is_empty()
-            && let Some(status) = first_error
-        {
-            return Err(status.into());
+        let is_change = request.is_some_and(|request| CHANGES.contains(&request.operation));
+        if is_change {
+            self.missed = results.missed;
         }
-        if let Some(request) = request
-            && CHANGES.contains(&request.operation)
-        {
-            self.missed = missed;
-        }
-        Ok(values)
+        Ok(results.values)
     }
 
     /// Wipes the secrets that earlier requests left in memory, such as cached keys, from all of
@@ -179,6 +166,39 @@ impl Connection {
         self.session().wipe_traces();
         for session in &mut self.nodes {
             session.wipe_traces();
+        }
+    }
+}
+
+/// The nodes' responses to one request.
+struct NodeResults<T> {
+    values: Vec<T>,
+    errors: Vec<Status>,
+    /// The nodes that failed, other than by being up to date already.
+    missed: Vec<NodeId>,
+}
+
+impl<T> NodeResults<T> {
+    fn new() -> Self {
+        Self { values: Vec::new(), errors: Vec::new(), missed: Vec::new() }
+    }
+
+    fn add(&mut self, node: NodeId, answer: Answer<T>) {
+        let code = answer.status.code;
+        if !code.is_success() && !UP_TO_DATE.contains(&code) {
+            self.missed.push(node);
+        }
+        match answer.into_result() {
+            Ok(value) => self.values.push(value),
+            Err(status) => self.errors.push(status),
+        }
+    }
+
+    /// Returns the first node's error if every node failed.
+    fn check_any_succeeded(&self) -> Result<(), Failure> {
+        match self.errors.first() {
+            Some(status) if self.values.is_empty() => Err(status.clone().into()),
+            _ => Ok(()),
         }
     }
 }

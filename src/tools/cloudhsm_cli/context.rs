@@ -102,10 +102,10 @@ impl Context<'_> {
 
     /// Like [`Context::password`], but prompts twice. A new password can't contain a colon, which
     /// is the separator in `CLOUDHSM_PIN` and PKCS#11 PINs.
-    pub fn new_password(&mut self, option: Option<String>) -> Result<Word, Failure> {
-        let is_typed = option.is_none();
-        let password = self.password(option)?;
-        if is_typed {
+    pub fn new_password(&mut self, password_argument: Option<String>) -> Result<Word, Failure> {
+        let is_prompted = password_argument.is_none();
+        let password = self.password(password_argument)?;
+        if is_prompted {
             let confirmation = self.ask_password("Confirm password: ")?;
             if confirmation != password {
                 return Err(Failure::new("The passwords are different."));

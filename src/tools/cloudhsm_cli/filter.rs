@@ -36,6 +36,14 @@ pub struct Matches {
     pub has_more: bool,
 }
 
+impl Matches {
+    /// Reduces a complete list of matches to those at the positions in `page`.
+    fn into_page(self, page: Range<usize>) -> Self {
+        let handles = self.handles.into_iter().take(page.end).skip(page.start).collect();
+        Self { handles, total: self.total, has_more: page.end < self.total }
+    }
+}
+
 /// Whether injected faults can affect a search.
 #[derive(Clone, Copy)]
 pub enum Faults {
@@ -75,7 +83,8 @@ impl Filter {
     /// Builds an indexed search for this filter.
     fn search(&self) -> Search {
         if self.reference.is_some() {
-            return Search { request: no_key(), is_exact: false };
+            // The reference is the only candidate, so there is nothing to search for.
+            return Search { request: empty_search(), is_exact: false };
         }
 
         let mut search = Search { request: FindKey::default(), is_exact: true };
@@ -83,7 +92,8 @@ impl Filter {
             let takes_bytes =
                 matches!(name.as_str(), "id" | "check-value" | "modulus" | "ec-point");
             if takes_bytes && hexadecimal_bytes(value).is_none() {
-                return Search { request: no_key(), is_exact: true };
+                // No key can match a value that isn't hexadecimal.
+                return Search { request: empty_search(), is_exact: true };
             }
             let is_indexed = add_condition(&mut search.request, name, value);
             if !is_indexed {
@@ -91,6 +101,7 @@ impl Filter {
             }
         }
 
+        // An attribute such as `curve` narrows the search to one key type. The last one counts.
         if search.request.key_type.is_none() {
             let implied = self.attributes.iter().rev().find_map(|(name, _)| implied_key_type(name));
             search.request.key_type = implied.map(u32::from);
@@ -133,10 +144,12 @@ fn check_condition(name: &str, value: &str) -> Result<(), Failure> {
 fn add_condition(request: &mut FindKey, name: &str, value: &str) -> bool {
     match name {
         "label" => set_once(&mut request.label, Some(value.to_owned())),
+        // `token=false` asks for session keys.
         "token" => set_once(&mut request.session, Some(value.eq_ignore_ascii_case("false"))),
         "class" => set_once(&mut request.class, attributes::number(name, value)),
         "key-type" => set_once(&mut request.key_type, attributes::number(name, value)),
         "id" => set_once(&mut request.id, hexadecimal_bytes(value)),
+        // The next three narrow the search, but each result must still be checked.
         "check-value" => {
             request.check_value = hexadecimal_bytes(value);
             false
@@ -146,6 +159,7 @@ fn add_condition(request: &mut FindKey, name: &str, value: &str) -> bool {
             false
         }
         "ec-point" => {
+            // An EC key keeps its point in `modulus`.
             request.modulus = hexadecimal_bytes(value).map(attributes::octet_string_content);
             false
         }
@@ -177,7 +191,7 @@ fn hexadecimal_bytes(value: &str) -> Option<Vec<u8>> {
 
 /// Returns a search that matches no keys. It is used for filters that can't match, and when just
 /// the response's status is needed, e.g. to count the HSMs that answer.
-fn no_key() -> FindKey {
+fn empty_search() -> FindKey {
     FindKey { session: Some(true), class: Some(u32::MAX), ..FindKey::default() }
 }
 
@@ -201,30 +215,13 @@ impl Context<'_> {
         page: Range<usize>,
         faults: Faults,
     ) -> Result<Matches, Failure> {
-        // An inexact search can be split into pages only after its results have been checked.
         let search = filter.search();
-        let range = if search.is_exact { page.clone() } else { 0..usize::MAX };
-        let request = match faults {
-            Faults::Apply => self.begin(Operation::Find),
-            Faults::Skip => self.connection.session().begin_without_fault(),
+        let matches = if search.is_exact {
+            self.run_search(filter, &search, page, faults)?
+        } else {
+            // An inexact search can be split into pages only after its results have been checked.
+            self.run_search(filter, &search, 0..usize::MAX, faults)?.into_page(page)
         };
-        let answer = request.find_key_page(&search.request, range);
-        let Some(candidates) = answer.value else { return Err(answer.status.into()) };
-        // A search needs as many HSMs as a token key does.
-        let is_token_key = true;
-        self.check_status(is_token_key, &answer.status, unavailable)?;
-
-        // A key reference is the only candidate. The search then just checked the cluster's state.
-        let (handles, total) = match filter.reference {
-            Some(handle) => (vec![handle], 1),
-            None => (candidates.handles, candidates.total),
-        };
-        let mut matches = Matches { handles, total, has_more: page.end < total };
-        self.remove_mismatches(&mut matches, filter)?;
-        if !search.is_exact {
-            matches.has_more = page.end < matches.total;
-            matches.handles = matches.handles.into_iter().take(page.end).skip(page.start).collect();
-        }
 
         if matches.total == 0 && filter.has_open_quote() {
             self.console.warn("the filter has an unclosed quote");
@@ -232,6 +229,36 @@ impl Context<'_> {
         Ok(matches)
     }
 
+    /// Fetches the results of `search` at the positions in `range`, and keeps those that match
+    /// `filter`.
+    fn run_search(
+        &mut self,
+        filter: &Filter,
+        search: &Search,
+        range: Range<usize>,
+        faults: Faults,
+    ) -> Result<Matches, Failure> {
+        let request = match faults {
+            Faults::Apply => self.begin(Operation::Find),
+            Faults::Skip => self.connection.session().begin_without_fault(),
+        };
+        let answer = request.find_key_page(&search.request, range.clone());
+        let Some(candidates) = answer.value else { return Err(answer.status.into()) };
+        // A search needs as many HSMs as a token key does.
+        let is_token_key = true;
+        self.check_enough_hsms(is_token_key, &answer.status, unavailable)?;
+
+        // A key reference is the only candidate. The search then just checked the cluster's state.
+        let (handles, total) = match filter.reference {
+            Some(handle) => (vec![handle], 1),
+            None => (candidates.handles, candidates.total),
+        };
+        let mut matches = Matches { handles, total, has_more: range.end < total };
+        self.remove_mismatches(&mut matches, filter)?;
+        Ok(matches)
+    }
+
+    /// Drops the keys that don't match `filter`, and lowers the total accordingly.
     fn remove_mismatches(&mut self, matches: &mut Matches, filter: &Filter) -> Result<(), Failure> {
         let matches_every_key = filter.reference.is_none() && filter.attributes.is_empty();
         if matches_every_key {
@@ -277,7 +304,7 @@ impl Context<'_> {
         let answer = self.connection.session().begin_without_fault().describe_key(handle);
         let status = answer.status.clone();
         let key = answer.into_result()?;
-        self.check_status(key.token, &status, || {
+        self.check_enough_hsms(key.token, &status, || {
             format!(
                 "Key {handle} does not meet the availability requirements - The key must be \
                  available on at least {MIN_HSMS} HSMs before being used."
@@ -296,6 +323,7 @@ impl Context<'_> {
         if matches.handles.is_empty() {
             return Failure::new(reason).caused_by(Cause::MissingKey);
         }
+        // The list is kmu's own addition, so omit it when running as the real tool.
         if self.console.presentation().persona == Persona::RealTool {
             return Failure::new(reason);
         }
@@ -334,7 +362,7 @@ impl Context<'_> {
     /// Checks that a token key is available on at least two HSMs, unless the key availability check
     /// is disabled. On failure, the error is the message from `reason`, with a hint on disabling
     /// the check.
-    fn check_status(
+    fn check_enough_hsms(
         &self,
         is_token_key: bool,
         status: &Status,
@@ -348,9 +376,10 @@ impl Context<'_> {
 
     /// Applies the key availability check before a key is created. Session keys are exempt.
     pub fn check_availability(&mut self, is_session_key: bool) -> Result<(), Failure> {
-        let status = self.connection.session().begin_without_fault().find_key(&no_key()).status;
+        let status =
+            self.connection.session().begin_without_fault().find_key(&empty_search()).status;
         match status.code {
-            ReturnCode::SUCCESS => self.check_status(!is_session_key, &status, unavailable),
+            ReturnCode::SUCCESS => self.check_enough_hsms(!is_session_key, &status, unavailable),
             _ => Err(status.into()),
         }
     }

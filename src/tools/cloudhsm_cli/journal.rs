@@ -22,15 +22,15 @@ pub fn arguments(words: &[Word]) -> Vec<Argument> {
     let (command, _) = command_of(&root, words);
     let words = split_inline_values(command, words);
 
-    let mut replaced = Vec::new();
+    let mut replacements = Vec::new();
     // The option that the next word is a value of.
     let mut open_option = None;
     for (index, word) in words.iter().enumerate() {
         if let Some(option) = option_of(command, word) {
             open_option = if option.get_action().takes_values() { Some(option) } else { None };
         } else if let Some(option) = open_option {
-            if let Some(replacement) = replacement(option, word, index) {
-                replaced.push(replacement);
+            if let Some(replacement) = replacement_for(option, word, index) {
+                replacements.push(replacement);
             }
             if !takes_several(option) {
                 open_option = None;
@@ -38,7 +38,7 @@ pub fn arguments(words: &[Word]) -> Vec<Argument> {
         }
     }
 
-    journal::arguments(&words, secrecy(&words), &replaced)
+    journal::arguments(&words, secrecy(&words), &replacements)
 }
 
 /// Notes that a command line is valid. From here on, no message quotes the value of `--password`,
@@ -49,12 +49,13 @@ pub fn note_parsed(words: &[Word]) {
     }
 
     let password_option = Argument::Text(String::from("--password"));
-    let mut is_password = false;
+    let mut follows_password_option = false;
     for argument in arguments(words) {
-        if argument == Argument::Secret && !is_password {
+        if argument == Argument::Secret && !follows_password_option {
+            // A message could quote this word, so leave the messages withheld.
             return;
         }
-        is_password = argument == password_option;
+        follows_password_option = argument == password_option;
     }
     allow_messages();
 }
@@ -76,7 +77,7 @@ fn split_inline_values(command: &Command, words: &[Word]) -> Vec<Word> {
 }
 
 /// Returns how the report replaces the option value at index `at`, or `None` if it is plain text.
-fn replacement(option: &Arg, value: &str, at: usize) -> Option<Replaced> {
+fn replacement_for(option: &Arg, value: &str, at: usize) -> Option<Replaced> {
     if option.get_value_hint() == ValueHint::AnyPath {
         return Some(Replaced { at, prefix: 0, kind: ValueKind::File });
     }

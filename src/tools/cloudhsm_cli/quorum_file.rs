@@ -94,6 +94,7 @@ impl QuorumFile {
                 Some("crypto-user") => UserType::CryptoUser,
                 Some("admin") => UserType::CryptoOfficer,
                 Some(role) => return Err(Failure::new(format!("There is no role {role:?}."))),
+                // Without a role, assume crypto users for a key's token, and admins for others.
                 None if self.key_reference.is_some() => UserType::CryptoUser,
                 None => UserType::CryptoOfficer,
             };

@@ -180,6 +180,7 @@ fn message(status: &Status) -> String {
         return format!("InvalidQuorumSignature: {detail}");
     }
 
+    // A detail replaces the code's fixed message, except that failed unwraps all read the same.
     if let Some((_, reason)) = REASONS.iter().find(|(known, _)| *known == code) {
         return match &status.detail {
             Some(detail) if code != ReturnCode::UNWRAP_FAILED => sentence(detail),
@@ -194,6 +195,8 @@ fn message(status: &Status) -> String {
     }
 }
 
+/// Returns the advice for a status's return code. A status that has its own detail gets none,
+/// unless a quorum is missing.
 fn advice(status: &Status) -> Option<String> {
     if status.code == ReturnCode::QUORUM_NOT_MET {
         return Some(QUORUM_ADVICE.to_owned());

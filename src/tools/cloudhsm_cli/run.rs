@@ -59,8 +59,8 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     };
 
     let is_interactive = matches!(invocation.command, Command::Interactive);
-    let prompt = if is_interactive { Some(&LOGIN) } else { None };
-    let (connection, opened) = match connect(start, &cluster, prompt) {
+    let login_syntax = if is_interactive { Some(&LOGIN) } else { None };
+    let (connection, opened) = match connect(start, &cluster, login_syntax) {
         Ok(connected) => connected,
         Err(Error::Unreachable { .. }) => {
             fail(&"no HSM of the cluster can be reached");
@@ -72,24 +72,39 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
         }
     };
 
-    let presentation = start.shell.presentation;
     let clusters = ClusterConnections::new(start.cluster.clone(), connection);
     let ended = if is_interactive {
-        let finder = CommandFinder::new(ToolKind::CloudhsmCli, &cluster.options, presentation);
-        let tool = CloudhsmCli::new(clusters).with_finder(finder);
-        let history = opened.history(CLI_HISTORY_NAME);
-        Shell::for_user(tool, start.shell, history.as_deref())?.run_lines()?
+        run_prompt(start, clusters, &cluster, &opened)?
     } else {
-        run_command(clusters, invocation, presentation)?
+        run_command(clusters, invocation, start.shell.presentation)?
     };
 
-    let outcome = if ended == Ended::Normally {
-        LineOutcome::Ran(ReturnCode::SUCCESS)
-    } else {
-        LineOutcome::Refused
-    };
-    journal::end(NAME, outcome, false);
+    note_result(ended);
     Ok(start.end(ended, &opened.cluster))
+}
+
+/// Runs commands from the prompt or standard input, starting on `cluster`.
+fn run_prompt(
+    start: &Start,
+    clusters: ClusterConnections,
+    cluster: &ClusterConfig,
+    opened: &Opened,
+) -> io::Result<Ended> {
+    let finder =
+        CommandFinder::new(ToolKind::CloudhsmCli, &cluster.options, start.shell.presentation);
+    let tool = CloudhsmCli::new(clusters).with_finder(finder);
+    let history = opened.history(CLI_HISTORY_NAME);
+    Shell::for_user(tool, start.shell, history.as_deref())?.run_lines()
+}
+
+/// Notes in the journal whether the tool succeeded.
+fn note_result(ended: Ended) {
+    let outcome = match ended {
+        Ended::Normally => LineOutcome::Ran(ReturnCode::SUCCESS),
+        _ => LineOutcome::Refused,
+    };
+    let is_min_srv_unmet = false;
+    journal::end(NAME, outcome, is_min_srv_unmet);
 }
 
 /// The tool's parsed command line.
@@ -110,6 +125,7 @@ impl Invocation {
             presentation.warn(&remark);
         }
 
+        // clap expects the program's name first.
         arguments.insert(0, OsString::from(NAME));
         let matches = usage_errors::parse(CommandLine::command(), arguments, presentation.persona)
             .unwrap_or_else(|error| exit(start, &words, &error));
@@ -151,6 +167,7 @@ fn connect(
     cluster: &ClusterConfig,
     prompt: Option<&LoginSyntax>,
 ) -> Result<(Connection, Opened), Error> {
+    // Open the configured cluster, which may differ from the one on kmu's command line.
     let start = Start { cluster: cluster.options.clone(), recording: None, ..*start };
     start.open(prompt, |opened| {
         let client = Client::with_cluster(cluster, opened, configuration::TOOL);

@@ -1,6 +1,6 @@
 //! Identifies the arguments that are, or might be, passwords.
 
-use clap::Arg;
+use clap::{Arg, Command};
 
 use super::commands::prompt_commands;
 use super::completion::{command_of, option_of, takes_several};
@@ -18,15 +18,26 @@ const NAMES: [&str; 2] = ["username", "share-crypto-users"];
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let mut root = prompt_commands();
     root.build();
-    let (command, rest) = command_of(&root, words);
-    if rest.len() == words.len() {
+    let (command, arguments) = command_of(&root, words);
+    let name_word_count = words.len() - arguments.len();
+    if name_word_count == 0 {
         return None;
     }
 
-    let mut classes = vec![Secrecy::Plain; words.len() - rest.len()];
+    let mut classes = vec![Secrecy::Plain; name_word_count];
+    classes.extend(argument_secrecy(command, arguments));
+
+    let takes_password = command.get_arguments().any(is_secret);
+    let is_rejected = false;
+    Some(with_malformed_words(words, classes, takes_password, is_rejected))
+}
+
+/// Classifies the words after the name of `command`.
+fn argument_secrecy(command: &Command, arguments: &[Word]) -> Vec<Secrecy> {
+    let mut classes = Vec::new();
     // The option that the next word would be a value of.
     let mut open_option: Option<&Arg> = None;
-    for word in rest {
+    for word in arguments {
         if let Some(option) = option_of(command, word) {
             classes.push(Secrecy::Plain);
             open_option = if option.get_action().takes_values() { Some(option) } else { None };
@@ -39,13 +50,12 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
             open_option = None;
         }
         classes.push(value_secrecy(word, open_option));
+        // Most options end after one value.
         if !open_option.is_some_and(takes_several) {
             open_option = None;
         }
     }
-
-    let takes_password = command.get_arguments().any(is_secret);
-    Some(with_malformed_words(words, classes, takes_password, false))
+    classes
 }
 
 /// Like [`secrecy`], but judges `--option=value` as it does `--option value`, so that an echoed
@@ -56,6 +66,8 @@ pub fn for_echo(words: &[Word]) -> Option<Vec<Secrecy>> {
         if classes[at] == Secrecy::Suspect
             && let Some((option, value)) = word.split_once('=')
         {
+            // Classify the line up to here again, with this word split in two. It is safe to show
+            // if both halves are.
             let mut separated = words[..at].to_vec();
             separated.extend([Word::new(option.to_owned()), Word::new(value.to_owned())]);
             if secrecy(&separated)?.ends_with(&[Secrecy::Plain, Secrecy::Plain]) {

@@ -89,6 +89,7 @@ impl CloudhsmCli {
         let is_login = matches!(command, Command::Login(_));
         let succeeded = self.clusters.execute(console, command, fault_name, LoginSource::Session);
         if is_login && succeeded {
+            // The prompt names the cluster only if the login did.
             self.shows_cluster = id.is_some();
         } else {
             self.clusters.current = previous_cluster;
@@ -214,6 +215,7 @@ impl Tool for CloudhsmCli {
             return LineOutcome::Nothing;
         }
 
+        // A trailing backslash continues the command, so collect words until a line has none.
         self.pending.extend_from_slice(words);
         if self.pending.pop_if(|word| is_continuation(word)).is_some() {
             return LineOutcome::Nothing;
@@ -239,6 +241,8 @@ impl Tool for CloudhsmCli {
         if succeeded { LineOutcome::Ran(ReturnCode::SUCCESS) } else { LineOutcome::Refused }
     }
 
+    /// Joins `line` to the earlier lines that it continues. Returns `None` if it is blank or is
+    /// itself continued. A line that can't be split into words is returned as it is.
     fn whole_command(&self, line: &str) -> Option<Word> {
         let Ok(words) = words::split(line) else { return Some(Word::new(line.to_owned())) };
         let last_word = words.last()?;

@@ -15,49 +15,84 @@ const MAX_ERRORS: usize = 8;
 
 /// Parses a command line, combining up to `MAX_ERRORS` usage errors into one.
 pub fn parse(
-    mut command: Command,
-    mut words: Vec<OsString>,
+    command: Command,
+    words: Vec<OsString>,
     persona: Persona,
 ) -> Result<ArgMatches, Error> {
-    let mut errors: Vec<Error> = Vec::new();
-    loop {
-        let mut error = match command.clone().try_get_matches_from(&words) {
-            Err(usage_error) if usage_error.use_stderr() => usage_error,
-            // The original line is valid, or asks for the help or the version.
-            result if errors.is_empty() => return result,
-            // The corrected line has no more errors.
-            _ => break,
-        };
-        if is_redundant(&error, &errors) {
+    let line = Line { command, words };
+    match line.parse() {
+        Err(error) if error.use_stderr() => Err(joined(all_errors(line, error, persona))),
+        // The line is valid, or asks for the help or the version.
+        result => result,
+    }
+}
+
+/// Lists up to `MAX_ERRORS` errors in `line`. clap stops at the first error, so this works around
+/// each one and parses the line again to find the next.
+fn all_errors(mut line: Line, first_error: Error, persona: Persona) -> Vec<Error> {
+    let mut errors = vec![with_suggestions(first_error, persona)];
+    while errors.len() < MAX_ERRORS
+        && let Some(last_error) = errors.last()
+    {
+        let Some(corrected_line) = line.without_error(last_error) else { break };
+        line = corrected_line;
+
+        let Some(next_error) = line.usage_error() else { break };
+        if is_redundant(&next_error, &errors) {
             break;
         }
+        errors.push(with_suggestions(next_error, persona));
+    }
+    errors
+}
 
-        let argument = context_text(&error, ContextKind::InvalidArg).to_owned();
-        let kind = error.kind();
-        suggest(&mut error);
-        if persona == Persona::Kmu && argument.starts_with("--curve ") {
-            suggest_curve(&mut error);
-        }
-        errors.push(error);
-        if errors.len() == MAX_ERRORS || argument.is_empty() {
-            break;
+/// A command line, and the syntax to parse it with.
+struct Line {
+    command: Command,
+    words: Vec<OsString>,
+}
+
+impl Line {
+    fn parse(&self) -> Result<ArgMatches, Error> {
+        self.command.clone().try_get_matches_from(&self.words)
+    }
+
+    /// The first error, not counting a request for the help or the version.
+    fn usage_error(&self) -> Option<Error> {
+        self.parse().err().filter(Error::use_stderr)
+    }
+
+    /// Allows the invalid value, or removes the unknown argument, that `error` is about. Returns
+    /// `None` for any other error.
+    fn without_error(mut self, error: &Error) -> Option<Self> {
+        let argument = context_text(error, ContextKind::InvalidArg);
+        if argument.is_empty() {
+            return None;
         }
 
-        // clap stops at the first error. To find the next one, parse again with the invalid value
-        // allowed or the unknown argument removed.
-        match kind {
+        match error.kind() {
             ErrorKind::InvalidValue | ErrorKind::ValueValidation => {
-                let name = argument.split([' ', '=']).next().unwrap_or_default();
-                command = accepting_any_value(command, name.trim_start_matches('-'));
+                // clap gives the argument with its placeholder, as in `--role <ROLE>`.
+                let option = argument.split([' ', '=']).next().unwrap_or_default();
+                self.command = accepting_any_value(self.command, option.trim_start_matches('-'));
             }
             ErrorKind::UnknownArgument => {
-                let Some(range) = argument_range(&words, &argument) else { break };
-                words.drain(range);
+                let range = argument_range(&self.words, argument)?;
+                self.words.drain(range);
             }
-            _ => break,
+            _ => return None,
         }
+        Some(self)
     }
-    Err(joined(errors))
+}
+
+fn with_suggestions(mut error: Error, persona: Persona) -> Error {
+    suggest(&mut error);
+    let is_about_curve = context_text(&error, ContextKind::InvalidArg).starts_with("--curve ");
+    if persona == Persona::Kmu && is_about_curve {
+        suggest_curve(&mut error);
+    }
+    error
 }
 
 /// Whether `error` repeats an `earlier` one, or reports a misspelled option as missing too.
@@ -127,15 +162,17 @@ fn suggest(error: &mut Error) {
 fn suggest_curve(error: &mut Error) {
     let Some(ContextValue::String(typed)) = error.get(ContextKind::InvalidValue) else { return };
     let Some(ContextValue::Strings(valid)) = error.get(ContextKind::ValidValue) else { return };
-    let mut curves = value_names::openssl_curves_named(typed);
-    if curves.is_empty() {
+    let meant_curves = value_names::openssl_curves_named(typed);
+    if meant_curves.is_empty() {
+        // It names no curve, so keep clap's suggestion.
         return;
     }
 
-    curves.retain(|curve| valid.contains(curve));
+    let supported_curves: Vec<_> =
+        meant_curves.into_iter().filter(|curve| valid.contains(curve)).collect();
     error.remove(ContextKind::SuggestedValue);
-    if !curves.is_empty() {
-        error.insert(ContextKind::SuggestedValue, ContextValue::Strings(curves));
+    if !supported_curves.is_empty() {
+        error.insert(ContextKind::SuggestedValue, ContextValue::Strings(supported_curves));
     }
 }
 

@@ -216,22 +216,23 @@ impl SignArgs {
         }
 
         let data = self.data.read(context)?;
-        let hash = self.hash_function.hash();
+        let algorithm = self.hash_function.hash();
         if self.data_type == DataType::Raw {
-            return Ok(scheme.hash(hash, &data));
+            return Ok(scheme.hash(algorithm, &data));
         }
 
         // Every digest has the same length, so measure that of an empty message.
-        let length = scheme.hash(hash, b"").len();
-        if data.len() == length {
+        let digest_length = scheme.hash(algorithm, b"").len();
+        if data.len() == digest_length {
             return Ok(data);
         }
+        // PKCS#1 expects the digest inside a `DigestInfo` structure.
         if scheme == HashScheme::Pkcs1 {
             return Err(Failure::new("The data is not a DigestInfo of this hash function."));
         }
         Err(Failure::new(format!(
-            "A digest of this hash function has {length} bytes, but the data has {}. Write it in \
-             binary, as openssl dgst -binary does, and not in hexadecimal digits.",
+            "A digest of this hash function has {digest_length} bytes, but the data has {}. \
+             Write it in binary, as openssl dgst -binary does, and not in hexadecimal digits.",
             data.len()
         )))
     }

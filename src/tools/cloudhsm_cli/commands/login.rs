@@ -67,36 +67,47 @@ pub fn log_in_from_environment(context: &mut Context<'_>) -> Result<(), Failure>
     }
 
     let Some(destination) = &mut context.destination else { return Ok(()) };
-    let role = "DESTINATION_CLOUDHSM_ROLE";
-    let pin = "DESTINATION_CLOUDHSM_PIN";
-    if env::var_os(role).is_none() || env::var_os(pin).is_none() {
-        let reason = format!("The destination needs a login, too: set {role} and {pin}.");
+    let role_variable = "DESTINATION_CLOUDHSM_ROLE";
+    let pin_variable = "DESTINATION_CLOUDHSM_PIN";
+    if env::var_os(role_variable).is_none() || env::var_os(pin_variable).is_none() {
+        let reason =
+            format!("The destination needs a login, too: set {role_variable} and {pin_variable}.");
         return Err(Failure::new(reason));
     }
-    log_in_with_variables(destination, role, pin, presentation)
+    log_in_with_variables(destination, role_variable, pin_variable, presentation)
 }
 
+/// Logs in with the role and the PIN in these environment variables. Does nothing unless both are
+/// set.
 fn log_in_with_variables(
     connection: &mut Connection,
-    role_name: &str,
-    pin_name: &str,
+    role_variable: &str,
+    pin_variable: &str,
     presentation: Presentation,
 ) -> Result<(), Failure> {
-    let Ok(role) = env::var(role_name) else { return Ok(()) };
-    let Ok(pin) = env::var(pin_name) else { return Ok(()) };
+    let Ok(role_text) = env::var(role_variable) else { return Ok(()) };
+    let Ok(pin) = env::var(pin_variable) else { return Ok(()) };
 
-    let role = Role::from_str(&role, false).map_err(|_| {
-        // The variable holds a password if the two were swapped.
-        journal::withhold_messages();
-        journal::note_reason(&format_args!("{role_name} must be crypto-user or admin."));
-        Failure::new(format!("{role_name} is crypto-user or admin, but not {role:?}."))
-            .caused_by(Cause::Credentials)
-    })?;
+    let role = parse_role(role_variable, &role_text)?;
     let (name, password) = kmu_client::name_and_password(&pin).ok_or_else(|| {
-        Failure::new(format!("{pin_name} is USERNAME:PASSWORD, but it has no colon."))
+        Failure::new(format!("{pin_variable} is USERNAME:PASSWORD, but it has no colon."))
             .caused_by(Cause::Credentials)
     })?;
 
-    check_password(pin_name, password, presentation);
+    check_password(pin_variable, password, presentation);
     connection.log_in(role.login_type(), name, password)
+}
+
+/// Parses `text`, the value of an environment `variable`, as a role.
+fn parse_role(variable: &str, text: &str) -> Result<Role, Failure> {
+    let ignore_case = false;
+    if let Ok(role) = Role::from_str(text, ignore_case) {
+        return Ok(role);
+    }
+
+    // The text holds a password if the role and PIN were swapped, so keep it out of the journal.
+    journal::withhold_messages();
+    journal::note_reason(&format_args!("{variable} must be crypto-user or admin."));
+    let reason = format!("{variable} is crypto-user or admin, but not {text:?}.");
+    Err(Failure::new(reason).caused_by(Cause::Credentials))
 }

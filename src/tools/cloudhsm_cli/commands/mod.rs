@@ -113,6 +113,7 @@ impl Command {
             Self::Logout => login::log_out(context),
             Self::Quorum(command) => command.run(context),
             Self::User(command) => command.run(context),
+            // These start and end the prompt, which is the caller's job.
             Self::Interactive | Self::Quit => Ok(String::new()),
         }
     }

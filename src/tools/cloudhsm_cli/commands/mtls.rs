@@ -141,6 +141,7 @@ fn register_file(context: &mut Context<'_>, path: &Path, approval: Option<&Path>
     result
 }
 
+/// Registers a PEM certificate chain as a trust anchor on every node.
 fn register(context: &mut Context<'_>, chain: &str) -> CommandResult {
     let registrations = context
         .connection
@@ -158,7 +159,8 @@ fn register(context: &mut Context<'_>, chain: &str) -> CommandResult {
         ));
     }
 
-    let (number, _) = registrations[0];
+    // Describe the anchor by the reference that the first node reported.
+    let (number, _is_new) = registrations[0];
     let reference = format_reference(number);
     match list(context)?.into_iter().find(|anchor| anchor.certificate_reference == reference) {
         Some(trust_anchor) => success(OneAnchor { trust_anchor }),

@@ -181,13 +181,17 @@ fn service_name_of(token: &Token) -> &'static str {
 }
 
 fn list_values(context: &mut Context<'_>) -> CommandResult {
+    /// The quorum value of a service that needs no approvals.
+    const NO_QUORUM: u8 = 1;
+
     let hsm_type = context.connection.session().hsm_type();
     let hsm_type = hsm_type.map_err(|error| Failure::new(error.to_string()))?;
 
     // The values are stored cluster-wide, so the first node's response is enough.
-    let values =
+    let values_by_node =
         context.connection.on_each_node(Operation::Read, |request| request.list_m_values())?;
-    let [user, quorum, cluster] = values.first().copied().unwrap_or([1; 3]);
+    let [user, quorum, cluster] = values_by_node.first().copied().unwrap_or([NO_QUORUM; 3]);
+    // The `cluster` service is shown only for hsm2m.medium.
     let cluster = if hsm_type == HsmType::Hsm2m { Some(cluster) } else { None };
     success(QuorumValues { user, quorum, cluster })
 }

@@ -60,15 +60,15 @@ struct CopiedUser {
 }
 
 /// Returns the connection to the destination cluster, leaving `None` in `context.destination`.
-fn destination<'a>(context: &mut Context<'a>) -> Result<&'a mut Connection, Failure> {
+fn take_destination<'a>(context: &mut Context<'a>) -> Result<&'a mut Connection, Failure> {
     context.destination.take().ok_or_else(|| Failure::new("There is no destination."))
 }
 
 /// Converts a failed replication to the real tool's error message. `what` is `Key` or `User`, and
-/// `inconsistent` is the message for an original that isn't on every HSM.
-fn replication_failure(status: Status, what: &str, inconsistent: &str) -> Failure {
+/// `inconsistent_message` is used for an original that isn't on every HSM.
+fn replication_failure(status: Status, what: &str, inconsistent_message: &str) -> Failure {
     let advice = match status.reason() {
-        Some(Reason::NotEverywhere) => return Failure::new(inconsistent),
+        Some(Reason::NotEverywhere) => return Failure::new(inconsistent_message),
         Some(Reason::OtherVersion) => {
             "the destination has a copy with different attributes; delete the one you don't need"
         }
@@ -79,45 +79,50 @@ fn replication_failure(status: Status, what: &str, inconsistent: &str) -> Failur
     };
 
     let nodes = status.nodes.as_deref().unwrap_or_default();
-    let failed = nodes.iter().filter(|node| node.code == status.code).count();
-    let reason = format!("{what} replicate failed on {failed} of {} connections", nodes.len());
+    let failed_count = nodes.iter().filter(|node| node.code == status.code).count();
+    let reason =
+        format!("{what} replicate failed on {failed_count} of {} connections", nodes.len());
     Failure::with_advice(reason, advice)
 }
 
 impl ReplicateKey {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
-        let key = context.select(&self.filter)?.handle;
-        let connection = destination(context)?;
-        let request = request(context.connection.command, Operation::Create);
-        let mut source = context.connection.session().begin(request);
-        let mut target = connection.session().begin_without_fault();
+        let original_handle = context.select(&self.filter)?.handle;
+        let target_connection = take_destination(context)?;
+        let request_info = request(context.connection.command, Operation::Create);
+        let mut source_request = context.connection.session().begin(request_info);
+        let mut target_request = target_connection.session().begin_without_fault();
 
-        let copy = source
-            .replicate_key(key, &mut target)
+        let copy_handle = source_request
+            .replicate_key(original_handle, &mut target_request)
             .into_result()
             .map_err(|status| replication_failure(status, "Key", INCONSISTENT_KEY))?;
 
-        let mut target_context =
-            Context { connection, destination: None, console: &mut *context.console };
-        let key = target_context.describe_one(copy)?.key;
+        // The copy must be looked up on the cluster that it was sent to.
+        let mut target_context = Context {
+            connection: target_connection,
+            destination: None,
+            console: &mut *context.console,
+        };
+        let key = target_context.describe_one(copy_handle)?.key;
         success(CopiedKey { key, message: "Successfully replicated key" })
     }
 }
 
 impl ReplicateUser {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
-        let connection = destination(context)?;
-        let request = request(context.connection.command, Operation::Create);
-        let mut source = context.connection.session().begin(request);
-        let mut target = connection.session().begin_without_fault();
+        let target_connection = take_destination(context)?;
+        let request_info = request(context.connection.command, Operation::Create);
+        let mut source_request = context.connection.session().begin(request_info);
+        let mut target_request = target_connection.session().begin_without_fault();
 
         let role = self.role.login_type();
-        source
-            .replicate_user(role, &self.username, &mut target)
+        source_request
+            .replicate_user(role, &self.username, &mut target_request)
             .into_result()
             .map_err(|status| replication_failure(status, "User", INCONSISTENT_USER))?;
 
-        let user = target.find_user(&self.username).into_result()?;
+        let user = target_request.find_user(&self.username).into_result()?;
         success(CopiedUser {
             user: ListedUser::new(&user),
             message: "Successfully replicated user",

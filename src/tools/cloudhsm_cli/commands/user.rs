@@ -101,13 +101,14 @@ impl CredentialArgs {
         let password = context.new_password(password)?;
 
         let name = username.to_lowercase();
-        let roles = existing_roles(users_by_node, &name, role);
-        let credentials = context.connection.session().new_credentials(&password, None);
-        let credentials = credentials.into_result().map_err(Failure::from);
-        let (roles, credentials) = context.combine(roles, credentials, "the password")?;
+        let name_check = existing_roles(users_by_node, &name, role);
+        let answer = context.connection.session().new_credentials(&password, None);
+        let password_check = answer.into_result().map_err(Failure::from);
+        let (earlier_roles, credentials) =
+            context.combine(name_check, password_check, "the password")?;
         context.approve_admins(approval.as_deref())?;
 
-        create_on_each_node(context, &name, role, &credentials, &roles)?;
+        create_on_each_node(context, &name, role, &credentials, &earlier_roles)?;
         success(NamedUser::new(&name, role))
     }
 }
@@ -126,18 +127,19 @@ fn create_on_each_node(
         Role::Admin => UserType::CryptoOfficer,
     };
 
-    let mut earlier_roles = earlier_roles.iter();
-    let mut is_created_concurrently = false;
+    // If the user was missing from a node earlier but exists now, another admin is creating it at
+    // the same time. Leave the remaining nodes to that admin.
+    let mut has_lost_race = false;
+    // The closure runs once per node, in the order of `earlier_roles`.
+    let mut was_missing_by_node = earlier_roles.iter().map(Option::is_none);
     context.connection.on_each_node(Operation::Create, |request| {
-        if is_created_concurrently {
+        if has_lost_race {
             return Answer { status: Status::local(ReturnCode::USER_EXISTS), value: None };
         }
-        let answer = request.create_user(user_type, name, credentials);
 
-        // If the user was missing from this node earlier but exists now, another admin is creating
-        // it at the same time. Leave the remaining nodes to that admin.
-        let was_missing = earlier_roles.next().is_some_and(Option::is_none);
-        is_created_concurrently = was_missing && answer.status.code == ReturnCode::USER_EXISTS;
+        let answer = request.create_user(user_type, name, credentials);
+        let was_missing = was_missing_by_node.next().unwrap_or(false);
+        has_lost_race = was_missing && answer.status.code == ReturnCode::USER_EXISTS;
         answer
     })?;
     Ok(())

@@ -70,6 +70,7 @@ impl Change {
             "id" => Self::Id,
             "modifiable" => {
                 let is_modifiable = boolean(name, value)?;
+                // This attribute can only be turned off.
                 if is_modifiable { Self::Unsettable } else { Self::Freeze }
             }
             _ => Self::Unsettable,

@@ -105,7 +105,7 @@ struct GeneratedPair {
 
 impl GeneratePair {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
-        let (pair, kind) = match self {
+        let (pair_options, kind) = match self {
             Self::MlDsa { pair, mldsa_algorithm } => {
                 let set = match mldsa_algorithm {
                     MlDsaAlgorithm::MlDsa44 => ParameterSet::MlDsa44,
@@ -125,7 +125,7 @@ impl GeneratePair {
             }
         };
 
-        let PairTemplates { public, private } = pair.templates(context)?;
+        let PairTemplates { public, private } = pair_options.templates(context)?;
         let mut request = context.begin(Operation::Create);
         let created = request.generate_key_pair(kind, &public, &private).into_result()?;
 

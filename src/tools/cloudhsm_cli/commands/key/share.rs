@@ -34,11 +34,13 @@ impl Share {
             return Err(Failure::new("Keys can be shared with crypto users only."));
         }
 
-        let key = context.select(&self.key.filter);
-        let users = context.user_ids(&[self.username]);
-        let (key, users) = context.combine(key, users, "--username")?;
+        // Do both lookups before failing, so that both errors can be reported.
+        let key_lookup = context.select(&self.key.filter);
+        let user_lookup = context.user_ids(&[self.username]);
+        let (key, user_ids) = context.combine(key_lookup, user_lookup, "--username")?;
 
-        for user in users {
+        // One name yields exactly one ID.
+        for user in user_ids {
             context.approve(self.key.approval.as_deref())?;
             context.begin(Operation::Set).share_key(key.handle, user, is_shared).into_result()?;
         }

@@ -117,26 +117,30 @@ impl Wrap {
 
 impl WrapArgs {
     fn wrap(self, context: &mut Context<'_>, how: WrapMechanism) -> CommandResult {
-        let payload = self.select_payload(context);
-        let wrapping =
+        // Do both lookups before failing, so that both errors can be reported.
+        let payload_lookup = self.select_payload(context);
+        let wrapping_lookup =
             context.select_for(&self.wrapping_filter, Attribute::Wrap).map(|key| key.handle);
-        let (payload, wrapping) = context.combine(payload, wrapping, "--wrapping-filter")?;
+        let (payload_key, wrapping_key) =
+            context.combine(payload_lookup, wrapping_lookup, "--wrapping-filter")?;
         context.approve(self.wrapping_approval.as_deref())?;
         context.approve(self.payload_approval.as_deref())?;
 
-        let has_oaep = matches!(how.mechanism, Mechanism::RsaAes | Mechanism::RsaOaep);
-        let request = WrapKey { key: payload, wrapping_key: wrapping, how, header: false };
+        let request = WrapKey { key: payload_key, wrapping_key, how, header: false };
         let wrapped = context.begin(Operation::Use).wrap_key(&request).into_result()?;
 
-        let mut wrapped_key_data = None;
-        match &self.path {
-            Some(path) => context.write(path, &wrapped.file)?,
-            None => wrapped_key_data = Some(Base64::encode_string(&wrapped.file)),
-        }
+        // The wrapped key goes either to a file or into the response.
+        let wrapped_key_data = match &self.path {
+            Some(path) => {
+                context.write(path, &wrapped.file)?;
+                None
+            }
+            None => Some(Base64::encode_string(&wrapped.file)),
+        };
 
-        let payload_key_reference = reference(payload);
-        let wrapping_key_reference = reference(wrapping);
-        if has_oaep {
+        let payload_key_reference = reference(payload_key);
+        let wrapping_key_reference = reference(wrapping_key);
+        if matches!(request.how.mechanism, Mechanism::RsaAes | Mechanism::RsaOaep) {
             return success(OaepWrapResponse {
                 payload_key_reference,
                 wrapping_key_reference,
