@@ -14,12 +14,12 @@ use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 use kmu_hsm::names::{Handle, UserId};
 use kmu_hsm::user::PASSWORD_LENGTH;
 
-/// Returns an error message for each invalid argument. `servers` is the number of servers.
-pub fn invalid_values(command: &Command, words: &[Word], servers: usize) -> Vec<String> {
+/// Returns an error message for each invalid argument.
+pub fn invalid_values(command: &Command, words: &[Word], server_count: usize) -> Vec<String> {
     let secrecy = secrets::argument_secrecy(command, words);
     let mut errors = Vec::new();
     for (at, Parameter { name, kind, .. }) in command.values(words) {
-        let Some(rule) = unmet_rule(*kind, &words[at], servers) else { continue };
+        let Some(rule) = unmet_rule(*kind, &words[at], server_count) else { continue };
         // Don't echo a word that could be a misplaced password.
         let word = if secrecy[at] == Secrecy::Plain { words[at].as_str() } else { "" };
         let argument = format!("{name} {word}");
@@ -54,9 +54,9 @@ pub fn unknown(command: &Command, words: &[Word], session: &mut Session) -> Vec<
 }
 
 /// Describes the valid values of `kind`, unless `word` is one of them.
-fn unmet_rule(kind: ValueKind, word: &Word, servers: usize) -> Option<String> {
+fn unmet_rule(kind: ValueKind, word: &Word, server_count: usize) -> Option<String> {
     let is_attribute = |id| id == ALL_ATTRIBUTES || Attribute::from_number(id).is_some();
-    let server_range = format!("0 to {}", servers.saturating_sub(1));
+    let server_range = format!("0 to {}", server_count.saturating_sub(1));
 
     let (is_valid, rule) = match kind {
         ValueKind::UserType => (login_type(word).is_some(), "CU, CO or PRECO"),
@@ -72,7 +72,7 @@ fn unmet_rule(kind: ValueKind, word: &Word, servers: usize) -> Option<String> {
         }
         ValueKind::Service => (service(word).is_some(), "3 (user management) or 4 (other tasks)"),
         ValueKind::Server => {
-            (word.parse().is_ok_and(|number: usize| number < servers), server_range.as_str())
+            (word.parse().is_ok_and(|number: usize| number < server_count), server_range.as_str())
         }
         ValueKind::Approvers => (word.parse::<u8>().is_ok(), "the number of approvers, such as 2"),
         ValueKind::OneOf(choices, rule) => {

@@ -10,6 +10,7 @@ use kmu_hsm::Status;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::LoginType;
 
+/// Logs in to every server for the `--login` option.
 pub fn log_in(
     servers: &mut Servers,
     documented: &DocumentedPasswords,
@@ -25,7 +26,8 @@ pub fn log_in(
 
     log_in_with(documented, presentation, |name, password| {
         let status = send_to_each(servers, name, password);
-        journal::end(super::NAME, LineOutcome::Ran(status.code), false);
+        let is_min_srv_unmet = false;
+        journal::end(super::NAME, LineOutcome::Ran(status.code), is_min_srv_unmet);
         status
     })
 }

@@ -94,6 +94,7 @@ impl Command {
     pub fn walk(&self, words: &[impl AsRef<str>]) -> Vec<Role> {
         let mut roles = Vec::new();
         for parameter in self.parameters {
+            // Each role stands for one word. A parameter adds its flag, if any, and then its value.
             let next_word = words.get(roles.len()).map(AsRef::as_ref);
             match parameter.form {
                 Form::Required | Form::Optional => {}
@@ -155,6 +156,7 @@ impl Command {
         let mut questions = self.questions.to_vec();
         questions.retain(|question| match question {
             Question::Password(_) => self.password_in(words).is_none(),
+            // This is asked only with `-2fa`, whose value is an output file.
             Question::SignedFile => self.position(ValueKind::OutputFile, words).is_some(),
             _ => true,
         });

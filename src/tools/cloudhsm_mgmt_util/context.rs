@@ -1,6 +1,5 @@
 //! The context passed to each command, through which it sends requests and talks to the user.
 
-use std::mem;
 use std::path::Path;
 
 use super::parameter::HIDDEN;
@@ -34,6 +33,15 @@ pub struct Context<'a> {
     /// Whether `--strict` ends the session at the first failure.
     pub stops_at_failure: bool,
     pub console: &'a mut dyn Console,
+}
+
+/// How a request to one server ended, after any retries.
+enum Delivery<T> {
+    Succeeded(T),
+    Ignored(ReturnCode),
+    Aborted(ReturnCode),
+    /// The request must be sent again, starting with the first server.
+    StartOver,
 }
 
 enum Recovery {
@@ -78,18 +86,18 @@ impl Context<'_> {
         answer.is_some_and(|answer| question.is_yes(&answer) == Some(true))
     }
 
-    /// Prints `first`, and then `again` after each line that doesn't answer `question`. Returns
-    /// `None` if the prompt is canceled, the input ends, or a command was read in place of the
-    /// answer and `--strict` stops there.
-    fn choose(&mut self, question: Question, first: &str, again: &str) -> Option<Word> {
-        let mut answer = self.console.ask(first).ok()?;
+    /// Prints `prompt`, and then `retry_prompt` after each line that doesn't answer `question`.
+    /// Returns `None` if the prompt is canceled, the input ends, or a command was read in place of
+    /// the answer and `--strict` stops there.
+    fn choose(&mut self, question: Question, prompt: &str, retry_prompt: &str) -> Option<Word> {
+        let mut answer = self.console.ask(prompt).ok()?;
         while !question.is_answered_by(&answer) {
             let was_command =
                 question.report_lost_command(&answer, self.nearest_name, self.console);
             if was_command && self.stops_at_failure {
                 return None;
             }
-            answer = self.console.ask(again).ok()?;
+            answer = self.console.ask(retry_prompt).ok()?;
         }
         Some(answer)
     }
@@ -146,46 +154,59 @@ impl Context<'_> {
         mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
         mut show: impl FnMut(&mut Self, usize, T),
     ) -> LineOutcome {
-        let (listed, mut unlisted): (Vec<_>, Vec<_>) = self
-            .servers
-            .numbers()
-            .into_iter()
-            .partition(|number| self.servers.list[*number].is_listed);
-
-        // An ignored failure fails the command, whatever happens on the later servers.
-        let mut code = ReturnCode::SUCCESS;
-        for &number in &listed {
-            loop {
-                let Answer { value, status } = self.send_to(number, &mut send);
-                if let Some(value) = value {
-                    // A script may exit as soon as it sees the last success, so finish first.
-                    if listed.last() == Some(&number) {
-                        self.send_to_unlisted(mem::take(&mut unlisted), &mut send);
-                    }
-                    show(self, number, value);
-                    break;
-                }
-
-                let is_lost = status.reason() == Some(Reason::SessionLost);
-                match self.fail(number, &status) {
-                    // Losing the session also undid the logins that had already succeeded on other
-                    // servers, so start again from the first server.
-                    Recovery::Retry if is_lost && self.request.operation == Operation::Login => {
-                        return self.send_to_each_with(send, show);
-                    }
-                    Recovery::Retry => {}
-                    Recovery::Ignore => {
-                        code = status.code;
-                        break;
-                    }
-                    Recovery::Abort => return LineOutcome::Ran(status.code),
-                }
-            }
+        let mut listed = self.servers.numbers();
+        listed.retain(|number| self.servers.list[*number].is_listed);
+        if listed.is_empty() {
+            self.send_to_unlisted(&mut send);
         }
 
-        // These are still left if the last listed server failed, and the user ignored that.
-        self.send_to_unlisted(unlisted, &mut send);
+        let mut code = ReturnCode::SUCCESS;
+        for &number in &listed {
+            let response = match self.send_with_retries(number, &mut send) {
+                Delivery::Succeeded(response) => Some(response),
+                Delivery::Ignored(error_code) => {
+                    // The command fails, whatever happens on the later servers.
+                    code = error_code;
+                    None
+                }
+                Delivery::Aborted(error_code) => return LineOutcome::Ran(error_code),
+                Delivery::StartOver => return self.send_to_each_with(send, show),
+            };
+
+            // A script may exit as soon as it sees the last success, so finish sending first.
+            if listed.last() == Some(&number) {
+                self.send_to_unlisted(&mut send);
+            }
+            if let Some(response) = response {
+                show(self, number, response);
+            }
+        }
         LineOutcome::Ran(code)
+    }
+
+    /// Sends a request to server `number` until it succeeds or the user stops retrying.
+    fn send_with_retries<T>(
+        &mut self,
+        number: usize,
+        mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
+    ) -> Delivery<T> {
+        loop {
+            let Answer { value, status } = self.send_to(number, &mut send);
+            if let Some(value) = value {
+                return Delivery::Succeeded(value);
+            }
+
+            // Losing the session also undoes the logins that had succeeded on other servers.
+            let are_logins_undone = status.reason() == Some(Reason::SessionLost)
+                && self.request.operation == Operation::Login;
+            self.report_failure(number, &status);
+            match self.choose_recovery() {
+                Recovery::Retry if are_logins_undone => return Delivery::StartOver,
+                Recovery::Retry => {}
+                Recovery::Ignore => return Delivery::Ignored(status.code),
+                Recovery::Abort => return Delivery::Aborted(status.code),
+            }
+        }
     }
 
     fn send_to<T>(
@@ -198,22 +219,21 @@ impl Context<'_> {
     }
 
     /// Sends a request to servers that are hidden from the output, and ignores the results.
-    fn send_to_unlisted<T>(
-        &mut self,
-        numbers: Vec<usize>,
-        mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
-    ) {
-        for number in numbers {
+    fn send_to_unlisted<T>(&mut self, mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>) {
+        for number in self.servers.numbers() {
+            if self.servers.list[number].is_listed {
+                continue;
+            }
             self.send_to(number, &mut send);
             if USER_CHANGES.contains(&self.request.command) {
+                // Tell `kmu run` that the real tool would have left this HSM's users unchanged.
                 forgive(super::NAME, Difference::OmittedHsm);
             }
         }
     }
 
-    /// Prints a failure. In global mode, asks whether to retry, ignore or abort. Aborts in server
-    /// mode, or if there is no answer.
-    fn fail(&mut self, number: usize, status: &Status) -> Recovery {
+    /// Prints the failure of server `number`, which is named only in global mode.
+    fn report_failure(&mut self, number: usize, status: &Status) {
         let name = self.request.command;
         let mut text = format!("{name} failed: {}\n", self.failure(status.code));
         if self.servers.selected.is_none() {
@@ -223,7 +243,10 @@ impl Context<'_> {
         if let Some(explanation) = error_hints::explanation(status) {
             self.console.advise(&explanation);
         }
+    }
 
+    /// Asks whether to retry, ignore or abort. Aborts in server mode, or if there is no answer.
+    fn choose_recovery(&mut self) -> Recovery {
         if self.servers.selected.is_some() {
             return Recovery::Abort;
         }

@@ -34,6 +34,7 @@ pub fn run(start: &Start, wording: Wording, file: Option<&Path>) -> io::Result<E
     let presentation = start.shell.presentation;
     if presentation.is_json() {
         if let Some(run) = start.cluster.run() {
+            // Tell `kmu run` about the rejected call, with its arguments masked.
             run.note_rejection(super::NAME, vec![Argument::Secret]);
         }
         report_error(&"cloudhsm_mgmt_util only prints text; it doesn't support --output json");
@@ -54,7 +55,7 @@ pub fn run(start: &Start, wording: Wording, file: Option<&Path>) -> io::Result<E
         }
     };
     if !servers.is_connected {
-        print(&servers.start)?;
+        print(&servers.startup_text)?;
         return Ok(Ended::NotStarted);
     }
 

@@ -10,23 +10,25 @@ use crate::tools::passwords::with_malformed_words;
 /// Classifies each word as a password (`Secret`), a possible password in the wrong position
 /// (`Suspect`) or neither (`Plain`). Returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
-    let (name, rest) = words.split_first()?;
+    let (name, arguments) = words.split_first()?;
     // The command's name is safe to show.
-    let mut secrecy = vec![Secrecy::Plain];
-    let mut takes_password = false;
-    let mut is_rejected = false;
+    let mut classes = vec![Secrecy::Plain];
 
     match find(name) {
         Lookup::Command(command) => {
-            secrecy.extend(argument_secrecy(command, rest));
-            takes_password = command.takes_password();
-            is_rejected = !command.accepts(rest);
+            classes.extend(argument_secrecy(command, arguments));
+            let is_rejected = !command.accepts(arguments);
+            Some(with_malformed_words(words, classes, command.takes_password(), is_rejected))
         }
-        // `help` takes one command name. Any further words could include a password.
-        Lookup::Help => secrecy.extend((0..rest.len()).map(|at| Secrecy::suspect_if(at > 0))),
-        _ => return None,
+        Lookup::Help => {
+            // `help` takes one command name. Any further words could include a password.
+            classes.extend((0..arguments.len()).map(|at| Secrecy::suspect_if(at > 0)));
+            let takes_password = false;
+            let is_rejected = false;
+            Some(with_malformed_words(words, classes, takes_password, is_rejected))
+        }
+        _ => None,
     }
-    Some(with_malformed_words(words, secrecy, takes_password, is_rejected))
 }
 
 /// Classifies the words after the name of `command`.

@@ -53,7 +53,7 @@ const CONNECTION_FAILED: &str = "Connection to one of servers failed, exiting...
 
 /// Reads the server list from a configuration file. Returns an empty list, meaning all nodes, if
 /// there is no file. If the file is unusable, prints a warning and does the same.
-fn entries(file: Option<&Path>, presentation: Presentation) -> Vec<ServerEntry> {
+fn read_entries(file: Option<&Path>, presentation: Presentation) -> Vec<ServerEntry> {
     let Some(file) = file else { return Vec::new() };
     config_file::read(file).unwrap_or_else(|reason| {
         presentation.warn(&format_args!("{}: {reason}; using all nodes", file.display()));
@@ -61,14 +61,55 @@ fn entries(file: Option<&Path>, presentation: Presentation) -> Vec<ServerEntry> 
     })
 }
 
+struct OpenServers {
+    list: Vec<Server>,
+    /// Whether this is an Azure cluster that hasn't been set up.
+    is_new_cluster: bool,
+}
+
+/// Opens a session on each node, and pairs it with the entry at the same position.
+fn open_servers(
+    cluster: &Arc<Cluster>,
+    wording: Wording,
+    entries: &[ServerEntry],
+) -> Result<OpenServers, StartError> {
+    // Azure's tool discovers the other servers automatically.
+    let lists_all = entries.is_empty() || wording == Wording::Azure;
+
+    let mut list: Vec<Server> = Vec::new();
+    let mut is_new_cluster = false;
+    for (number, node) in cluster.nodes().into_iter().enumerate() {
+        let mut session = cluster.session_on(node)?;
+        match list.first() {
+            // The first server tells whether the cluster has been set up.
+            None => is_new_cluster = is_unencrypted(&mut session),
+            // The sessions belong to one client, so a fault that ends one ends them all.
+            Some(first_server) => session.join(&first_server.session),
+        }
+
+        let entry = entries.get(number).cloned();
+        let is_configured = lists_all || entry.is_some();
+        // Until a new Azure cluster has been set up, only its first server is listed.
+        let awaits_setup = is_new_cluster && number > 0;
+        list.push(Server {
+            is_listed: is_configured && !awaits_setup,
+            entry: entry.unwrap_or_else(|| ServerEntry::default_for(number)),
+            node,
+            session,
+        });
+    }
+    Ok(OpenServers { list, is_new_cluster })
+}
+
 /// The state of each connection that the tool reports at startup. `is_new_cluster` is true for an
 /// Azure cluster that hasn't been set up.
-fn connections<'s>(
+fn connection_states<'s>(
     servers: &'s [Server],
     entries: &'s [ServerEntry],
     is_new_cluster: bool,
 ) -> Vec<(&'s ServerEntry, ConnectionState)> {
     let mut connections = Vec::new();
+    // A new cluster reports its unlisted servers too, as failed connections.
     for server in servers.iter().filter(|server| server.is_listed || is_new_cluster) {
         let state = if server.session.unreachable().is_some() || !server.is_listed {
             ConnectionState::Failed
@@ -101,7 +142,7 @@ pub struct Servers {
     /// The selected server in server mode; `None` in global mode.
     pub selected: Option<usize>,
     pub wording: Wording,
-    pub start: String,
+    pub startup_text: String,
     /// Whether enough servers are reachable: all of them for AWS's tool, at least one for Azure's.
     pub is_connected: bool,
     /// The path of the cluster owner's certificate, if it's missing. Most commands need it.
@@ -116,12 +157,13 @@ impl Servers {
         file: Option<&Path>,
         presentation: Presentation,
     ) -> Result<Self, StartError> {
+        // The owner certificate is checked only for AWS's tool.
         let missing_certificate = if wording == Wording::Azure {
             None
         } else {
             file.and_then(owner_certificate::missing)
         };
-        Self::connect_to(cluster, wording, entries(file, presentation), missing_certificate)
+        Self::connect_to(cluster, wording, read_entries(file, presentation), missing_certificate)
     }
 
     /// Like [`Servers::connect`], but takes the already parsed configuration.
@@ -131,48 +173,27 @@ impl Servers {
         entries: Vec<ServerEntry>,
         missing_certificate: Option<PathBuf>,
     ) -> Result<Self, StartError> {
-        // Azure's tool discovers the other servers automatically.
-        let lists_all = entries.is_empty() || wording == Wording::Azure;
-        let mut list: Vec<Server> = Vec::new();
-        let mut is_new_cluster = false;
-        for (number, node) in cluster.nodes().into_iter().enumerate() {
-            let entry = entries.get(number).cloned();
-            let mut session = cluster.session_on(node)?;
-            if number == 0 {
-                is_new_cluster = is_unencrypted(&mut session);
-            } else {
-                session.join(&list[0].session);
-            }
+        let OpenServers { list, is_new_cluster } = open_servers(cluster, wording, &entries)?;
 
-            let is_configured = lists_all || entry.is_some();
-            // Until a new Azure cluster has been set up, only its first server is listed.
-            let awaits_setup = is_new_cluster && number > 0;
-            list.push(Server {
-                is_listed: is_configured && !awaits_setup,
-                entry: entry.unwrap_or_else(|| ServerEntry::default_for(number)),
-                node,
-                session,
-            });
-        }
-
-        let connections = connections(&list, &entries, is_new_cluster);
-        let failures =
+        let connections = connection_states(&list, &entries, is_new_cluster);
+        let failure_count =
             connections.iter().filter(|(_, state)| *state == ConnectionState::Failed).count();
+        // Azure's tool needs one server, and AWS's needs all of them.
         let is_connected = match wording {
-            Wording::Azure => failures < connections.len(),
-            Wording::FirstAws | Wording::Aws => failures == 0,
+            Wording::Azure => failure_count < connections.len(),
+            Wording::FirstAws | Wording::Aws => failure_count == 0,
         };
 
-        let mut start = wording.start(&connections, missing_certificate.as_deref());
+        let mut startup_text = wording.start(&connections, missing_certificate.as_deref());
         if !is_connected {
-            start += CONNECTION_FAILED;
+            startup_text += CONNECTION_FAILED;
         }
         Ok(Self {
             list,
             entries,
             selected: None,
             wording,
-            start,
+            startup_text,
             is_connected,
             missing_certificate,
         })
@@ -184,7 +205,7 @@ impl Servers {
         file: Option<&Path>,
         presentation: Presentation,
     ) -> String {
-        let first = entries(file, presentation)
+        let first = read_entries(file, presentation)
             .into_iter()
             .next()
             .unwrap_or_else(|| ServerEntry::default_for(0));

@@ -62,7 +62,7 @@ impl CloudhsmMgmtUtil {
         self.servers.list.iter().position(|server| server.session.user().is_some()).unwrap_or(0)
     }
 
-    /// If `line` starts with no command or abbreviation of this tool, says which may be meant.
+    /// If `line` starts with an unknown or unsupported command, suggests what may be meant.
     fn suggest_command(&self, line: &[Word], console: &dyn Console) {
         let Some(finder) = &self.finder else { return };
         let Some(name) = line.first() else { return };
@@ -145,6 +145,7 @@ impl CloudhsmMgmtUtil {
             return outcome;
         }
 
+        // Look up keys and users on the selected server, or on the first one in global mode.
         if let Some(server) = self.servers.list.get_mut(self.servers.selected.unwrap_or(0)) {
             warnings.extend(arguments::unknown(command, words, &mut server.session));
         }
@@ -193,6 +194,16 @@ fn explain(word: &str, lookup: &Lookup) -> String {
     }
 }
 
+/// Prints why `name` isn't a command that can run.
+fn report_unknown(name: &str, lookup: &Lookup, console: &mut dyn Console) {
+    let error = explain(name, lookup);
+    console.note_error(&error);
+    console.print_failure(&error);
+    if is_comment(name) {
+        console.warn(COMMENT_HINT);
+    }
+}
+
 impl Tool for CloudhsmMgmtUtil {
     fn name(&self) -> &'static str {
         super::NAME
@@ -210,7 +221,7 @@ impl Tool for CloudhsmMgmtUtil {
     }
 
     fn greeting(&self) -> String {
-        self.servers.start.clone()
+        self.servers.startup_text.clone()
     }
 
     fn farewell(&self) -> String {
@@ -232,39 +243,32 @@ impl Tool for CloudhsmMgmtUtil {
     }
 
     fn run(&mut self, line: &[Word], console: &mut dyn Console) -> LineOutcome {
-        let Some((name, words)) = line.split_first() else { return LineOutcome::Nothing };
+        let Some((name, arguments)) = line.split_first() else { return LineOutcome::Nothing };
         let command = match commands::find(name) {
-            // `exit` normally leaves server mode. In global mode there is nothing to leave but the
-            // program, so treat it as `quit`.
-            Lookup::Command(command)
-                if command.name == "exit" && self.servers.selected.is_none() =>
-            {
-                forgive_convenience(super::NAME, console.presentation(), Difference::Exit);
-                &commands::QUIT
-            }
-            Lookup::Command(_) if words.first().is_some_and(|word| asks_for_help(word)) => {
-                console.print(&self.help(Some(name)));
-                return LineOutcome::Helped;
-            }
             Lookup::Command(command) => command,
             Lookup::Help => {
-                console.print(&self.help(words.first()));
-                self.suggest_command(words, console);
+                console.print(&self.help(arguments.first()));
+                self.suggest_command(arguments, console);
                 return LineOutcome::Helped;
             }
-            lookup => {
-                let error = explain(name, &lookup);
-                console.note_error(&error);
-                console.print_failure(&error);
-                if is_comment(name) {
-                    console.warn(COMMENT_HINT);
-                }
+            failed_lookup => {
+                report_unknown(name, &failed_lookup, console);
                 self.suggest_command(line, console);
                 return LineOutcome::Refused;
             }
         };
 
-        self.run_command(command, words, console)
+        // `exit` normally leaves server mode. In global mode there is nothing to leave but the
+        // program, so treat it as `quit`.
+        if command.name == "exit" && self.servers.selected.is_none() {
+            forgive_convenience(super::NAME, console.presentation(), Difference::Exit);
+            return self.run_command(&commands::QUIT, arguments, console);
+        }
+        if arguments.first().is_some_and(|word| asks_for_help(word)) {
+            console.print(&self.help(Some(name)));
+            return LineOutcome::Helped;
+        }
+        self.run_command(command, arguments, console)
     }
 
     fn refuse(&mut self, reason: &str, console: &mut dyn Console) {
@@ -287,13 +291,15 @@ impl Tool for CloudhsmMgmtUtil {
     }
 
     fn files(&self, words: &[Word]) -> Vec<FileArgument> {
-        let Some(Lookup::Command(command)) = words.first().map(|name| commands::find(name)) else {
-            return Vec::new();
-        };
-        let files = command.values(&words[1..]).filter(|(_, parameter)| parameter.kind.is_file());
-        files
-            .map(|(at, parameter)| FileArgument {
-                at: at + 1,
+        let Some((name, arguments)) = words.split_first() else { return Vec::new() };
+        let Lookup::Command(command) = commands::find(name) else { return Vec::new() };
+
+        command
+            .values(arguments)
+            .filter(|(_, parameter)| parameter.kind.is_file())
+            .map(|(argument_index, parameter)| FileArgument {
+                // Positions in the line count the command's name too.
+                at: argument_index + 1,
                 is_output: parameter.kind == ValueKind::OutputFile,
             })
             .collect()

@@ -103,11 +103,9 @@ impl Wording {
                 text += &without_certificate(number, entry, file);
             }
         }
-        if missing_certificate.is_some() {
-            return text;
-        }
 
-        let all_encrypted = servers.iter().all(|(_, state)| *state == ConnectionState::Encrypted);
+        let all_encrypted = missing_certificate.is_none()
+            && servers.iter().all(|(_, state)| *state == ConnectionState::Encrypted);
         if self == Self::Aws && all_encrypted {
             for (number, (entry, _)) in servers.iter().enumerate() {
                 text += &format!("E2E enabled on server {number}({})\n", entry.name);

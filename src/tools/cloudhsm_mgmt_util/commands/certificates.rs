@@ -49,15 +49,17 @@ fn write(
     file: &Word,
     send: impl FnMut(&mut kmu_hsm::Admitted<'_>) -> Answer<Vec<u8>>,
 ) -> LineOutcome {
-    let mut failure = None;
-    let outcome = context.send_to_each_with(send, |context, number, der| {
+    let mut write_error = None;
+    let outcome = context.send_to_each_with(send, |context, server, der| {
         match write_pem(Path::new(file.as_str()), label, &der) {
-            Ok(()) => context.print(&context.success(number)),
-            Err(error) => failure = Some(format!("{} can't be written: {error}", file.as_str())),
+            Ok(()) => context.print(&context.success(server)),
+            Err(error) => {
+                write_error = Some(format!("{} can't be written: {error}", file.as_str()))
+            }
         }
     });
 
-    let Some(reason) = failure else { return outcome };
+    let Some(reason) = write_error else { return outcome };
     context.reject(&reason);
     LineOutcome::Ran(ReturnCode::WRITE_OUTPUT_FILE)
 }
@@ -80,8 +82,9 @@ fn read_certificate(file: &Word) -> Result<Vec<u8>, String> {
 fn store(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     const PARTITION_CERTIFICATE: u32 = 8;
 
-    let Ok(subject) = words[1].parse() else { return context.show_usage() };
-    let certificate = match read_certificate(&words[0]) {
+    let [file, subject] = words else { return context.show_usage() };
+    let Ok(subject) = subject.parse() else { return context.show_usage() };
+    let certificate = match read_certificate(file) {
         Ok(certificate) => certificate,
         Err(reason) => return context.reject(&reason),
     };
@@ -90,6 +93,7 @@ fn store(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
 
     // Storing the partition certificate restarts the connection, which logs the user out.
     if subject == PARTITION_CERTIFICATE && outcome.is_success() {
+        // The command runs only in server mode, so a server is selected.
         let number = context.servers.selected.unwrap_or(0);
         // Ignore the result of logging out. The certificate is already stored, so the command has
         // succeeded either way.

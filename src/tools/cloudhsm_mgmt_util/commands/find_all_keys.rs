@@ -23,31 +23,55 @@ struct KeyList {
 
 /// Runs `findAllKeys <user id> <key hash (0/1)> [<output file>]`.
 fn run(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
-    let Ok(user) = words[0].parse() else { return context.show_usage() };
-    let with_hash = match words[1].as_str() {
+    let [user, key_hash, optional_file @ ..] = words else { return context.show_usage() };
+    let Ok(user) = user.parse() else { return context.show_usage() };
+    let with_hash = match key_hash.as_str() {
         "0" => false,
         "1" => true,
         _ => return context.show_usage(),
     };
-    let file = words.get(2);
+
+    match optional_file.first() {
+        Some(file) => write_keys(context, user, with_hash, file),
+        None => print_keys(context, user, with_hash),
+    }
+}
+
+/// Prints the keys that `user` has on each server.
+fn print_keys(context: &mut Context<'_>, user: UserId, with_hash: bool) -> LineOutcome {
+    // In global mode, a blank line separates the servers, unless hashes are shown.
     let is_global_mode = context.servers.selected.is_none();
     let separator = if is_global_mode && !with_hash { "\n" } else { "" };
 
+    context.send_to_each_with(
+        |request| find(request, user, with_hash),
+        |context, server, keys| {
+            let text = listing(context, server, &keys) + &context.success(server) + separator;
+            context.print(&text);
+        },
+    )
+}
+
+/// Collects the keys that `user` has on each server, and writes them to `file`.
+fn write_keys(
+    context: &mut Context<'_>,
+    user: UserId,
+    with_hash: bool,
+    file: &Word,
+) -> LineOutcome {
     let mut file_content = String::new();
     let outcome = context.send_to_each_with(
         |request| find(request, user, with_hash),
-        |context, server, list| {
-            let listing = format!("Keys on {}:\n{}", context.server_name(server), describe(&list));
-            let success = context.success(server);
-            if file.is_some() {
-                file_content += &listing;
-                context.print(&success);
-            } else {
-                context.print(&(listing + &success + separator));
-            }
+        |context, server, keys| {
+            file_content += &listing(context, server, &keys);
+            context.print(&context.success(server));
         },
     );
-    context.write_or_print(outcome, &file_content, file)
+    context.write_or_print(outcome, &file_content, Some(file))
+}
+
+fn listing(context: &Context<'_>, server: usize, keys: &KeyList) -> String {
+    format!("Keys on {}:\n{}", context.server_name(server), describe(keys))
 }
 
 /// Computes the hash only if requested, because that requires reading every key.

@@ -24,23 +24,22 @@ const LATER_ATTRIBUTES: &[u32] = &[
 
 /// Runs `getAttribute <key handle> <attribute id> [<filename>]`.
 fn get(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
-    let Ok(handle) = words[0].parse().map(Handle) else { return context.show_usage() };
-    let Ok(attribute_id) = words[1].parse() else { return context.show_usage() };
-    let file = words.get(2);
+    let [handle, attribute_id, optional_file @ ..] = words else { return context.show_usage() };
+    let Ok(handle) = handle.parse().map(Handle) else { return context.show_usage() };
+    let Ok(attribute_id) = attribute_id.parse() else { return context.show_usage() };
+    let file = optional_file.first();
 
     let mut text = String::new();
     let outcome = context.send_to_each_with(
         |request| request.get_attribute(handle, attribute_id),
         |context, server, dump| {
-            let values = match dump {
-                AttributeDump::One(attribute, value) => describe(&(attribute, value)),
-                AttributeDump::All(values) => values.iter().map(describe).collect(),
-            };
+            let values = describe_dump(dump);
             text += &format!("Attribute Value on {}:\n{values}\n", context.server_name(server));
         },
     );
 
     let outcome = context.write_or_print(outcome, &text, file);
+    // A recording includes the contents of the file.
     if outcome.is_success()
         && let Some(file) = file
         && let Some(recorder) = context.console.recorder()
@@ -50,7 +49,15 @@ fn get(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     outcome
 }
 
+fn describe_dump(dump: AttributeDump) -> String {
+    match dump {
+        AttributeDump::One(attribute, value) => describe(&(attribute, value)),
+        AttributeDump::All(attributes) => attributes.iter().map(describe).collect(),
+    }
+}
+
 fn list(context: &mut Context<'_>, _words: &[Word]) -> LineOutcome {
+    // The later list has room for every attribute, plus `OBJ_ATTR_ALL`.
     debug_assert!(ATTRIBUTES.len() < LATER_ATTRIBUTES.len());
     let numbers = match context.servers.wording {
         Wording::FirstAws => FIRST_ATTRIBUTES,

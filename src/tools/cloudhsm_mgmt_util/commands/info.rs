@@ -27,12 +27,13 @@ pub static CLUSTER: Command = Command {
 
 fn cluster_info(context: &mut Context<'_>, _words: &[Word]) -> LineOutcome {
     // Azure's tool discovers the other servers automatically.
-    let finds_all = context.servers.wording == Wording::Azure;
+    let shows_unlisted = context.servers.wording == Wording::Azure;
     let servers: Vec<_> =
-        context.servers.list.iter().filter(|server| server.is_listed || finds_all).collect();
+        context.servers.list.iter().filter(|server| server.is_listed || shows_unlisted).collect();
 
-    let server_name = context.server_name(0);
-    let mut text = format!("\nCluster info from {server_name}:\nNode Id\t\tHostname\t\tPort\n");
+    let first_server_name = context.server_name(0);
+    let mut text =
+        format!("\nCluster info from {first_server_name}:\nNode Id\t\tHostname\t\tPort\n");
     for (number, server) in servers.iter().enumerate() {
         let node_id = number + 1;
         text += &format!("{node_id}\t\t{}\t\t{}\n", server.entry.hostname, server.entry.port);

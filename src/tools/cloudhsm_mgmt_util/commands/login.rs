@@ -57,29 +57,44 @@ pub fn login_type(word: &str) -> Option<LoginType> {
 
 /// Runs `loginHSM <user-type> <user-name> [<password>] [-2fa <file>]`.
 fn log_in(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
-    let Some(login_type) = login_type(&words[0]) else {
+    let [user_type, name, optional_words @ ..] = words else { return context.show_usage() };
+    let password_argument = optional_words.first();
+    let second_factor_file = optional_words.get(1);
+
+    let Some(user_type) = login_type(user_type) else {
         return context.reject("invalid user type");
     };
-    let name = words[1].as_str();
-    let Some(password) = context.password(words.get(2)) else {
+    let Some(password) = context.password(password_argument) else {
         return LineOutcome::Refused;
     };
 
-    let challenge = match words.get(3) {
+    let challenge = match second_factor_file {
         Some(file) => match second_factor::sign(context, file) {
             Ok(challenge) => Some(challenge),
             Err(reason) => return context.reject(&reason),
         },
         None => None,
     };
-    let factor = challenge.as_ref().map(|signed| (&signed.message[..], &signed.signature[..]));
+    log_in_to_each(context, user_type, name, &password, challenge.as_ref())
+}
 
+/// Sends a login to each server. `challenge` is the user's second factor, if any.
+fn log_in_to_each(
+    context: &mut Context<'_>,
+    login_type: LoginType,
+    name: &str,
+    password: &str,
+    challenge: Option<&second_factor::SignedChallenge>,
+) -> LineOutcome {
+    let factor = challenge.map(|signed| (&signed.message[..], &signed.signature[..]));
+    // Match per-user faults against the user who is logging in.
     context.user = Some(name.to_owned());
+
     // A wrong password counts as one failed login, however many servers reject it.
     let mut is_repeated = false;
     context.send_to_each(|request| {
         let attempt = Attempt { is_repeated, factor };
-        let answer = request.log_in_with(login_type, name, &password, attempt);
+        let answer = request.log_in_with(login_type, name, password, attempt);
         if answer.status.code == ReturnCode::LOGIN_FAILURE {
             is_repeated = true;
         }

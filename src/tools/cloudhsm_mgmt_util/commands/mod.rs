@@ -129,23 +129,29 @@ pub fn find(word: &str) -> Lookup {
         return Lookup::Nothing;
     }
 
-    let has_prefix = |name: &&'static str| name.starts_with(word);
-    let mut matching: Vec<_> =
-        COMMANDS.iter().map(|command| command.name).filter(has_prefix).collect();
-    if matching.is_empty() {
-        matching = UNSUPPORTED.into_iter().filter(has_prefix).collect();
+    let candidates = names_starting_with(word);
+    if let Some(exact_match) = candidates.iter().find(|name| **name == word) {
+        return find_exact(exact_match);
     }
+    match candidates[..] {
+        [] => Lookup::Nothing,
+        [name] => find_exact(name),
+        _ => Lookup::Ambiguous(candidates),
+    }
+}
 
-    let name = match matching.as_slice() {
-        [] => return Lookup::Nothing,
-        [name] => *name,
-        // An exact match wins over prefix matches.
-        several => match several.iter().find(|name| **name == word) {
-            Some(name) => *name,
-            None => return Lookup::Ambiguous(matching),
-        },
-    };
+/// The supported commands that start with `prefix`, or else the unsupported ones that do.
+fn names_starting_with(prefix: &str) -> Vec<&'static str> {
+    let names = COMMANDS.iter().map(|command| command.name);
+    let supported: Vec<_> = names.filter(|name| name.starts_with(prefix)).collect();
+    if !supported.is_empty() {
+        return supported;
+    }
+    UNSUPPORTED.into_iter().filter(|name| name.starts_with(prefix)).collect()
+}
 
+/// Looks up a full name from `COMMANDS` or `UNSUPPORTED`.
+fn find_exact(name: &'static str) -> Lookup {
     match COMMANDS.iter().find(|command| command.name == name) {
         Some(command) => Lookup::Command(command),
         None if name == "help" => Lookup::Help,

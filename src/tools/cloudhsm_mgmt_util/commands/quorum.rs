@@ -66,8 +66,11 @@ pub fn service(word: &Word) -> Option<Service> {
 
 /// Runs `registerQuorumPubKey <user-type> <user-name> <token> <signed-token> <public-key>`.
 fn register(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
-    let Some(user_type) = login_type(&words[0]) else { return context.reject("invalid user type") };
-    let key = match signed_key(context, &words[2], &words[3], &words[4]) {
+    let [user_type, name, token_file, signature_file, key_file] = words else {
+        return context.show_usage();
+    };
+    let Some(user_type) = login_type(user_type) else { return context.reject("invalid user type") };
+    let key = match signed_key(context, token_file, signature_file, key_file) {
         Ok(key) => key,
         Err(reason) => return context.reject(&reason),
     };
@@ -75,7 +78,7 @@ fn register(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     if !context.confirm() {
         return LineOutcome::Nothing;
     }
-    context.send_to_each(|request| request.register_key_of(user_type, &words[1], &key))
+    context.send_to_each(|request| request.register_key_of(user_type, name, &key))
 }
 
 /// Reads the public key, and uses it to verify the registration token's signature.

@@ -27,13 +27,16 @@ pub static LIST: Command =
 
 /// Runs `getToken <service> <CO name> <file>`.
 fn get(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
-    let Some(service) = service(&words[0]) else { return context.show_usage() };
-    let request =
-        GetToken { service, key: Handle(0), user_name: words[1].to_string(), recreate: true };
+    /// The officers' services don't apply to a particular key.
+    const NO_KEY: Handle = Handle(0);
+
+    let [service_number, officer, file] = words else { return context.show_usage() };
+    let Some(service) = service(service_number) else { return context.show_usage() };
+    let request = GetToken { service, key: NO_KEY, user_name: officer.to_string(), recreate: true };
 
     // Open the output file before requesting tokens. Approvers sign this file, so tokens that
     // can't be written to it would be useless.
-    let file = words[2].as_str();
+    let file = file.as_str();
     let output = match NewFile::open(Path::new(file), Readers::Unrestricted) {
         Ok(output) => output,
         Err(error) => return not_written(context, file, &error),
@@ -44,10 +47,10 @@ fn get(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     let mut records = Vec::new();
     let outcome = context.send_to_each_with(
         |admitted| admitted.get_token(&request),
-        |context, number, token| {
+        |context, server, token| {
             records.extend_from_slice(&token.record);
-            let success = context.success(number);
-            context.print(&(success + &describe(&token.info, number)));
+            let success = context.success(server);
+            context.print(&(success + &describe(&token.info, server)));
         },
     );
     if records.is_empty() {

@@ -85,7 +85,7 @@ fn create(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     };
 
     let action = format!("Creating User {name}({type_name})");
-    let Some(credentials) = credentials(context, words, &action) else {
+    let Some(credentials) = ask_for_credentials(context, words, &action) else {
         return LineOutcome::Refused;
     };
     context.send_to_each(|request| request.create_user(user_type, name, &credentials))
@@ -97,7 +97,7 @@ fn change_password(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     let Some(user_type) = login_type(type_name) else { return context.reject("invalid user type") };
 
     let action = format!("Changing password for {name}({type_name})");
-    let Some(credentials) = credentials(context, words, &action) else {
+    let Some(credentials) = ask_for_credentials(context, words, &action) else {
         return LineOutcome::Refused;
     };
     context.send_to_each(|request| request.change_password(user_type, name, &credentials))
@@ -107,15 +107,22 @@ fn change_password(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
 /// `words` holds the user type, the name, and optionally the password and the 2FA file.
 ///
 /// Returns the user's new credentials, or `None` if the user declines or an error was printed.
-fn credentials(context: &mut Context<'_>, words: &[Word], action: &str) -> Option<Credentials> {
+fn ask_for_credentials(
+    context: &mut Context<'_>,
+    words: &[Word],
+    action: &str,
+) -> Option<Credentials> {
+    let user_type = &words[0];
+    let password_argument = words.get(2);
     let second_factor_file = words.get(3);
-    let is_crypto_user = login_type(&words[0]) == Some(LoginType::CryptoUser);
+
+    let is_crypto_user = login_type(user_type) == Some(LoginType::CryptoUser);
     if is_crypto_user && second_factor_file.is_some() {
         context.reject("Only crypto officers can have a second factor");
         return None;
     }
 
-    let password = context.password(words.get(2))?;
+    let password = context.password(password_argument)?;
     if !context.confirm() {
         return None;
     }
