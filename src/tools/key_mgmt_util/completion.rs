@@ -12,6 +12,7 @@ use kmu_hsm::settings::Vendor;
 pub fn next(words: &[Word], known: &CompletionSource, vendor: Vendor) -> NextWord {
     let Some((name, rest)) = words.split_first() else { return names(&BUILT_IN_COMMANDS) };
     if name.as_str() == "help" && rest.is_empty() {
+        // Offer the command names, without the built-in ones.
         return names(&[]);
     }
     if name.as_str() == PREFIX {
@@ -22,7 +23,7 @@ pub fn next(words: &[Word], known: &CompletionSource, vendor: Vendor) -> NextWor
     let arguments = command.walk(rest);
     if let Some(flag) = flag_awaiting_value(&arguments) {
         let hint = Some(flag.placeholder.to_owned());
-        return NextWord { expected: value(flag, known, vendor), hint };
+        return NextWord { expected: flag_values(flag, known, vendor), hint };
     }
     next_flag(command, &arguments, vendor)
 }
@@ -51,7 +52,7 @@ fn next_flag(command: &Command, arguments: &[Argument<'_, Word>], vendor: Vendor
 }
 
 /// Offers the values that `flag` can take.
-fn value(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> Expected {
+fn flag_values(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> Expected {
     match flag.hint {
         ValueHint::Nothing | ValueHint::Data | ValueHint::Curve | ValueHint::Attribute => {
             Expected::Values(flag.named_values(vendor))
@@ -220,7 +221,7 @@ mod tests {
             users: vec![(3, String::from("example_user"))],
             other_crypto_users: vec![(4, String::from("alice"))],
         };
-        match value(flag.declaration(), &known, Vendor::Azure) {
+        match flag_values(flag.declaration(), &known, Vendor::Azure) {
             Expected::File => vec![(String::from("file"), String::new())],
             Expected::Values(choices)
             | Expected::List(choices)

@@ -47,6 +47,7 @@ impl Context<'_> {
     pub fn ask_boolean(&mut self) -> Result<bool, NoAnswer> {
         self.sync();
         let mut answer = self.console.ask(&self.presenter.question(&Reply::AskBoolean))?;
+        // Skip blank lines without repeating the prompt, as the real client does.
         while !Question::Boolean.is_answered_by(&answer) {
             answer = self.console.ask("")?;
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::commands;
-use super::language::{ValueHint, read};
+use super::language::{Command, Declaration, ValueHint, read};
 use crate::shell::Hint;
 use crate::shell::input::words::Word;
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
@@ -46,39 +46,41 @@ impl Hints {
 
     /// Returns warnings about values that the command accepts but that are probably unintended.
     pub fn warnings(&self, words: &[Word]) -> Vec<String> {
-        let Some(command) = words.first().and_then(|name| commands::find(name)) else {
-            return Vec::new();
-        };
+        let Some((name, arguments)) = words.split_first() else { return Vec::new() };
+        let Some(command) = commands::find(name) else { return Vec::new() };
 
-        let arguments = &words[1..];
         let mut warnings = Vec::new();
         for (at, flag) in command.values(arguments) {
-            let flag = flag.declaration();
-            let name = flag.name;
-            let value = arguments[at].as_str();
+            warnings.extend(self.value_warnings(command, flag.declaration(), &arguments[at]));
+        }
+        warnings
+    }
 
-            let looks_like_flag = value == "-h" || command.flag(value).is_some();
-            if looks_like_flag && !flag.secret {
-                warnings
-                    .push(format!("{value} is taken as the value of {name}; is a value missing?"));
-            }
-            if flag.hint == ValueHint::File && value.starts_with("~/") {
-                warnings.push(format!("{name} {value}: ~ isn't expanded; use the full path"));
-            }
-            if flag.hint == ValueHint::OtherCryptoUser
-                && let Some(user) = repeated_user(value)
-            {
-                warnings.push(format!("{name} {value}: user {user} is listed more than once"));
-            }
-            if name == "-m_value" && read::m_value(value) == Ok(1) {
-                warnings.push(format!("{name} 1 needs no approval; use 2 or more for a quorum"));
-            }
-            if name == "-min_srv" && value.parse().is_ok_and(|wanted: usize| wanted > self.nodes) {
-                warnings.push(format!(
-                    "{name} {value} can't be met: the cluster has {} HSM(s)",
-                    self.nodes
-                ));
-            }
+    /// Returns the warnings about the `value` of one flag.
+    fn value_warnings(&self, command: &Command, flag: &Declaration, value: &str) -> Vec<String> {
+        let name = flag.name;
+        let mut warnings = Vec::new();
+
+        let looks_like_flag = value == "-h" || command.flag(value).is_some();
+        if looks_like_flag && !flag.secret {
+            warnings.push(format!("{value} is taken as the value of {name}; is a value missing?"));
+        }
+        if flag.hint == ValueHint::File && value.starts_with("~/") {
+            warnings.push(format!("{name} {value}: ~ isn't expanded; use the full path"));
+        }
+        if flag.hint == ValueHint::OtherCryptoUser
+            && let Some(user) = repeated_user(value)
+        {
+            warnings.push(format!("{name} {value}: user {user} is listed more than once"));
+        }
+        if name == "-m_value" && read::m_value(value) == Ok(1) {
+            warnings.push(format!("{name} 1 needs no approval; use 2 or more for a quorum"));
+        }
+        if name == "-min_srv" && value.parse().is_ok_and(|wanted: usize| wanted > self.nodes) {
+            warnings.push(format!(
+                "{name} {value} can't be met: the cluster has {} HSM(s)",
+                self.nodes
+            ));
         }
         warnings
     }

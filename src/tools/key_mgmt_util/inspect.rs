@@ -6,12 +6,13 @@ use serde_json::json;
 use super::hints::Hints;
 use super::output::json;
 use crate::hexadecimal;
+use crate::shell::Hint;
 use crate::shell::inspect::{self, FileInspection, Found, Inspection};
 use crate::shell::tool::{Console, LineOutcome};
 use crate::tools::error_hints;
 use crate::tools::key_table::{KeyTable, Layout};
-use kmu_hsm::Session;
 use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{Session, Status};
 
 pub struct Inspector<'a> {
     pub session: &'a mut Session,
@@ -55,14 +56,7 @@ impl Inspector<'_> {
             Ok(keys) => keys,
             Err(status) => {
                 let outcome = self.fail(command, &status.code.text());
-                let hint = match status.code {
-                    ReturnCode::NOT_LOGGED_IN => Some(self.hints.login(self.session)),
-                    ReturnCode::INVALID_USER_TYPE => {
-                        Some("only crypto users (CU) have keys".into())
-                    }
-                    _ => error_hints::explanation(&status),
-                };
-                if let Some(hint) = hint {
+                if let Some(hint) = self.listing_hint(&status) {
                     self.console.advise(&hint);
                 }
                 return outcome;
@@ -84,6 +78,15 @@ impl Inspector<'_> {
             self.console.warn("$ keys takes a label without the @");
         }
         LineOutcome::Nothing
+    }
+
+    /// Explains why the user's keys couldn't be listed.
+    fn listing_hint(&mut self, status: &Status) -> Option<Hint> {
+        match status.code {
+            ReturnCode::NOT_LOGGED_IN => Some(self.hints.login(self.session)),
+            ReturnCode::INVALID_USER_TYPE => Some("only crypto users (CU) have keys".into()),
+            _ => error_hints::explanation(status),
+        }
     }
 
     fn fail(&mut self, command: &str, message: &str) -> LineOutcome {

@@ -38,6 +38,28 @@ impl Printer {
         }
     }
 
+    /// Prints a reply as text, followed by its hints.
+    fn print_with_hints(&mut self, reply: &Reply, console: &mut dyn Console) {
+        self.print_text(reply, console);
+
+        // A recording includes the file that `getAttribute` wrote.
+        if let Reply::AttributesRead(attributes) = reply
+            && attributes.written
+            && let Some(recorder) = console.recorder()
+        {
+            recorder.show_file(&attributes.file);
+        }
+
+        if reply.needs_login() {
+            // The tool gives this hint after the command, when it can look up a user to suggest.
+            self.needs_login = true;
+        } else {
+            for detail in reply.details() {
+                console.advise(&detail);
+            }
+        }
+    }
+
     /// Prints a reply as text. A recording may get different text than the screen does.
     fn print_text(&self, reply: &Reply, console: &mut dyn Console) {
         let is_kmu_terminal = console.presentation().is_kmu_terminal();
@@ -85,33 +107,15 @@ impl Presenter for Printer {
         }
 
         if console.presentation().is_json() {
+            // A command's replies are printed as one record when it finishes.
             self.output.collect(&mut self.record, reply);
             self.details.extend(reply.details());
-            return;
-        }
-
-        let is_failure = reply.is_failure();
-        if is_failure {
+        } else if reply.is_failure() {
             console.set_failing(true);
-        }
-
-        self.print_text(reply, console);
-        if let Reply::AttributesRead(read) = reply
-            && read.written
-            && let Some(recorder) = console.recorder()
-        {
-            recorder.show_file(&read.file);
-        }
-
-        if reply.needs_login() {
-            self.needs_login = true;
-        } else {
-            for detail in reply.details() {
-                console.advise(&detail);
-            }
-        }
-        if is_failure {
+            self.print_with_hints(reply, console);
             console.set_failing(false);
+        } else {
+            self.print_with_hints(reply, console);
         }
     }
 

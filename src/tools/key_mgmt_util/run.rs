@@ -46,7 +46,7 @@ impl InputMode {
     }
 
     /// Whether this is `singlecmd` without a leading `loginHSM`.
-    fn runs_without_login(&self) -> bool {
+    fn is_single_without_login(&self) -> bool {
         let Self::Single(RawArguments(words)) = self else { return false };
         words.first().is_some_and(|word| {
             let command = commands::find(&word.to_string_lossy());
@@ -55,19 +55,18 @@ impl InputMode {
     }
 }
 
+/// Runs the tool on the commands from `input`.
 pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Result<Ended> {
     let presentation = start.shell.presentation;
-    if presentation.is_json() && start.recording.is_some() {
-        report_error(&"record doesn't support --output json, because recordings are plain text");
-        return Ok(Ended::NotStarted);
-    }
-    if start.recording.is_some() && !matches!(input, InputMode::Lines) {
-        report_error(&"record needs typed or piped input, not singlecmd or scriptfile");
+    if start.recording.is_some()
+        && let Err(reason) = check_recordable(start, &input)
+    {
+        report_error(&reason);
         return Ok(Ended::NotStarted);
     }
 
-    let prompt = if input == InputMode::Lines { Some(&LOGIN) } else { None };
-    let connected = start.open(prompt, |opened| connect(start, &input, opened));
+    let login_syntax = if input == InputMode::Lines { Some(&LOGIN) } else { None };
+    let connected = start.open(login_syntax, |opened| connect(start, &input, opened));
     let (Connected { session, hints, login }, opened) = match connected {
         Ok(connected) => connected,
         Err(Error::Unreachable { firmware, vendor }) => {
@@ -99,6 +98,16 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
     Ok(start.end(ended, &opened.cluster))
 }
 
+fn check_recordable(start: &Start, input: &InputMode) -> Result<(), &'static str> {
+    if start.shell.presentation.is_json() {
+        return Err("record doesn't support --output json, because recordings are plain text");
+    }
+    if *input != InputMode::Lines {
+        return Err("record needs typed or piped input, not singlecmd or scriptfile");
+    }
+    Ok(())
+}
+
 struct Connected {
     session: Session,
     hints: Hints,
@@ -117,6 +126,7 @@ fn connect(start: &Start, input: &InputMode, opened: &Opened) -> Result<Connecte
     Ok(Connected {
         session,
         hints: Hints { documented, nodes: opened.cluster.nodes().len() },
+        // Only a recording needs the credentials after this point.
         login: if start.recording.is_some() { login } else { None },
     })
 }
@@ -183,8 +193,9 @@ fn log_in(
         return environment_login::log_in_by_option(session, documented, presentation).map(Some);
     }
 
-    if input.runs_without_login() {
+    if input.is_single_without_login() {
         let has_logged_in = environment_login::log_in(session, presentation)?;
+        // Tell `kmu run` if the command depends on this login, which the real tool wouldn't do.
         if has_logged_in && input.needs_login() {
             journal::forgive_convenience(super::NAME, presentation, Difference::AutomaticLogin);
         }

@@ -62,11 +62,9 @@ impl KeyMgmtUtil {
     ) -> LineOutcome {
         if let Some(hint) = self.finder_hint(words) {
             printer.show(&Reply::UnknownCommand(hint), console);
-            return if words[0].as_str() == "help" {
-                LineOutcome::Helped
-            } else {
-                LineOutcome::Refused
-            };
+            // `help` with an unknown topic still counts as help.
+            let is_help = words[0].as_str() == "help";
+            return if is_help { LineOutcome::Helped } else { LineOutcome::Refused };
         }
         commands::run(&mut self.session, console, printer, words, self.output.is_extended())
     }
@@ -116,7 +114,8 @@ impl Tool for KeyMgmtUtil {
     fn run(&mut self, words: &[Word], console: &mut dyn Console) -> LineOutcome {
         if let Some(inspection) = self.inspection(words) {
             let inspector = Inspector { session: &mut self.session, hints: &self.hints, console };
-            let outcome = inspector.run(&words[1], inspection);
+            let name_after_prefix = &words[1];
+            let outcome = inspector.run(name_after_prefix, inspection);
             self.session.wipe_traces();
             return outcome;
         }
@@ -136,6 +135,7 @@ impl Tool for KeyMgmtUtil {
         self.session.wipe_traces();
 
         if outcome == LineOutcome::Exit && words[0].as_str() == "quit" {
+            // Tell `kmu run` that the real tool has only `exit`.
             journal::forgive(super::NAME, Difference::Quit);
         }
         printer.finish(words.first(), outcome, console);
@@ -164,7 +164,8 @@ impl Tool for KeyMgmtUtil {
         let mut flags = words.iter().take(WITH_SWITCH).filter_map(|word| command.flag(word));
         let has_switch = flags.any(|flag| flag.declaration().is_switch());
         let length = if has_switch { WITH_SWITCH } else { WITH_PASSWORD };
-        if words.len() > length { length } else { 0 }
+        let has_next_command = words.len() > length;
+        if has_next_command { length } else { 0 }
     }
 
     fn is_login(&self, words: &[Word]) -> bool {

@@ -35,7 +35,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
 
     let mut status = answer.status;
     if let Some(der) = answer.value
-        && let Err((code, detail)) = write(&file, &der)
+        && let Err(WriteFailure { code, detail }) = write(&file, &der)
     {
         status.code = code;
         status.detail = Some(detail);
@@ -43,15 +43,24 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     context.end(&Reply::PublicKeyExported(status, file))
 }
 
-/// Writes the public key as PEM. Open errors and write errors have different return codes.
-fn write(file: &Path, der: &[u8]) -> Result<(), (ReturnCode, String)> {
-    let describe = |error: std::io::Error| format!("{}: {error}", file.display());
-    let text = pem::write_public_key(der)
-        .map_err(|error| (ReturnCode::WRITE_OUTPUT_FILE, error.to_string()))?;
+/// Why the key file wasn't written.
+struct WriteFailure {
+    code: ReturnCode,
+    detail: String,
+}
 
+/// Writes the public key as PEM. Open errors and write errors have different return codes.
+fn write(file: &Path, der: &[u8]) -> Result<(), WriteFailure> {
+    let text = pem::write_public_key(der).map_err(|error| WriteFailure {
+        code: ReturnCode::WRITE_OUTPUT_FILE,
+        detail: error.to_string(),
+    })?;
+
+    let failure =
+        |code, error| WriteFailure { code, detail: format!("{}: {error}", file.display()) };
     let output = NewFile::open(file, Readers::Unrestricted)
-        .map_err(|error| (ReturnCode::INVALID_INPUT, describe(error)))?;
+        .map_err(|error| failure(ReturnCode::INVALID_INPUT, error))?;
     output
         .write_and_commit(text.as_bytes())
-        .map_err(|error| (ReturnCode::WRITE_OUTPUT_FILE, describe(error)))
+        .map_err(|error| failure(ReturnCode::WRITE_OUTPUT_FILE, error))
 }

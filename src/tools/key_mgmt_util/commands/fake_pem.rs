@@ -179,22 +179,25 @@ fn examine_file(context: &mut Context<'_>, file: &Path) -> (ReturnCode, HandleFi
 
     match fake_pem::examine(&content.text) {
         Ok(Examined::RealKey) => (ReturnCode::SUCCESS, HandleFileVerdict::RealKey),
-        Ok(Examined::Handle(handle)) => {
-            // The real client compares only the lower 32 bits of key handles.
-            let handle = handle as u32;
-            match find_private_key(&context.begin(), handle) {
-                Ok(()) => (ReturnCode::SUCCESS, HandleFileVerdict::Known(handle)),
-                // The real client also reports a failed search as an invalid handle.
-                Err(code) => (code, HandleFileVerdict::Unknown(handle)),
-            }
-        }
+        Ok(Examined::Handle(handle)) => examine_handle(&context.begin(), handle),
         Err(_) => {
-            // This parser can explain what the file contains instead.
+            // Parse it again as a private key, because that error says what the file contains.
             if let Err(reason) = content.private_key(file) {
                 context.show(&Reply::Hints(vec![format!("{}: {reason}", file.display())]));
             }
             (ReturnCode::INVALID_INPUT, HandleFileVerdict::NotRead)
         }
+    }
+}
+
+/// Determines whether the handle in a fake PEM file is that of a private key.
+fn examine_handle(hsm: &Admitted<'_>, handle: u64) -> (ReturnCode, HandleFileVerdict) {
+    // The real client compares only the lower 32 bits of key handles.
+    let lower_bits = handle as u32;
+    match find_private_key(hsm, lower_bits) {
+        Ok(()) => (ReturnCode::SUCCESS, HandleFileVerdict::Known(lower_bits)),
+        // The real client also reports a failed search as an invalid handle.
+        Err(code) => (code, HandleFileVerdict::Unknown(lower_bits)),
     }
 }
 

@@ -58,14 +58,14 @@ pub fn key(
     context.show(&reply(KeyCreated { origin, answer, attested }));
     let Some(handle) = handle else { return status.code };
 
-    if let Some(passed) = attested {
-        if !passed {
-            return ReturnCode::ATTESTATION_CHECK;
-        }
-        if matches!(origin, KeyOrigin::GenerateSymmetric | KeyOrigin::GeneratePasswordBased) {
-            // Only an `INCOMPLETE` request waits for the other nodes.
-            status.code = ReturnCode::SUCCESS;
-        }
+    if attested == Some(false) {
+        return ReturnCode::ATTESTATION_CHECK;
+    }
+    let is_generated =
+        matches!(origin, KeyOrigin::GenerateSymmetric | KeyOrigin::GeneratePasswordBased);
+    if attested == Some(true) && is_generated {
+        // This skips the polling, which `wait` does only for an `INCOMPLETE` status.
+        status.code = ReturnCode::SUCCESS;
     }
     wait(context, arguments, &status, &Created::Key(origin, handle))
 }
@@ -126,33 +126,35 @@ fn wait(
     created: &Created,
 ) -> ReturnCode {
     let minimum_servers = arguments.get(&MINIMUM_SERVERS).unwrap_or(0);
-    let wanted = usize::from(minimum_servers);
+    let wanted_nodes = usize::from(minimum_servers);
     let timeout = effective_timeout(context, requested_timeout(arguments));
 
-    if status.code.is_success() && status.successes() < wanted {
+    // A request that already counts as successful isn't polled, so just report any shortfall.
+    if status.code.is_success() && status.successes() < wanted_nodes {
         context.show(&Reply::TooFewServers(status.successes()));
-        note_too_few(context, wanted, status.successes());
+        note_too_few(context, wanted_nodes, status.successes());
     }
     if status.code != ReturnCode::INCOMPLETE {
         return status.code;
     }
 
     let mut keys = created.keys_to_poll(status.successes());
-    let code = match poll_until_replicated(context, arguments, &mut keys, wanted, timeout) {
+    let code = match poll_until_replicated(context, arguments, &mut keys, wanted_nodes, timeout) {
         Ok(code) => code,
         Err(SessionLost(code)) => return code,
     };
 
+    // This is the only key, or a pair's private key.
     let deciding_key = &keys[0];
-    if deciding_key.node_count < wanted {
+    if deciding_key.node_count < wanted_nodes {
         context.show(&Reply::RollingBack(minimum_servers));
         delete_keys(context, &keys);
         return ReturnCode::INCOMPLETE;
     }
 
     // A pair's public key may still have reached fewer nodes than requested.
-    if let Some(key) = keys.iter().find(|key| key.node_count < wanted) {
-        note_too_few(context, wanted, key.node_count);
+    if let Some(key) = keys.iter().find(|key| key.node_count < wanted_nodes) {
+        note_too_few(context, wanted_nodes, key.node_count);
     }
     created.repeat_handles(context);
     code
@@ -167,11 +169,11 @@ fn poll_until_replicated(
     wanted: usize,
     timeout: Option<u64>,
 ) -> Result<ReturnCode, SessionLost> {
-    let mut code = ReturnCode::INCOMPLETE;
-    let mut second = 0;
+    let mut last_code = ReturnCode::INCOMPLETE;
+    let mut elapsed_seconds = 0;
     context.console.begin_wait();
     while keys.iter().any(|key| key.node_count < wanted) {
-        if timeout.is_some_and(|timeout| second > timeout) {
+        if timeout.is_some_and(|timeout| elapsed_seconds > timeout) {
             if requested_timeout(arguments).is_none() {
                 // Tell `kmu run` that the real tool would have waited forever.
                 forgive(NAME, Difference::EndlessWait);
@@ -186,11 +188,11 @@ fn poll_until_replicated(
         }
 
         for key in keys.iter_mut() {
-            code = poll(context, key, second)?;
+            last_code = poll(context, key, elapsed_seconds)?;
         }
-        second += 1;
+        elapsed_seconds += 1;
     }
-    Ok(code)
+    Ok(last_code)
 }
 
 /// The value of `-timeout`, or `None` if it's omitted or 0, which means no limit.
@@ -205,11 +207,12 @@ fn effective_timeout(context: &Context<'_>, requested: Option<u64>) -> Option<u6
         return requested;
     }
 
+    // Allow enough whole seconds for every node to synchronize.
     let seconds_to_settle = context.session.time_to_settle() / 1000 + 1;
-    let limit = seconds_to_settle.max(LONGEST_VIRTUAL_WAIT);
+    let virtual_limit = seconds_to_settle.max(LONGEST_VIRTUAL_WAIT);
     match requested {
-        Some(seconds) => Some(seconds.min(limit)),
-        None => Some(limit),
+        Some(seconds) => Some(seconds.min(virtual_limit)),
+        None => Some(virtual_limit),
     }
 }
 

@@ -89,6 +89,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     }
 
     let mut options = new_key_flags::options(arguments)?;
+    // This command's default is 1 rather than the usual 0. Neither requires approvals.
     options.m_value = arguments.get(&M_VALUE).unwrap_or(1);
     let request =
         GenerateRsaKeyPair { modulus_bits, exponent: arguments.required(&EXPONENT)?, options };

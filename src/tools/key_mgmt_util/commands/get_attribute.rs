@@ -64,17 +64,15 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
 
     // Don't write the attributes if attestation failed.
     let dump = if status.code.is_success() { answer.value } else { None };
-    let mut written = false;
     if let Some(dump) = &dump {
-        match write_file(&file, &context.presenter.attribute_file(dump), Readers::Unrestricted) {
-            Ok(()) => written = true,
-            Err(error) => {
-                status.code = ReturnCode::OPEN_FILE;
-                status.detail = Some(format!("{}: {error}", file.display()));
-            }
+        let content = context.presenter.attribute_file(dump);
+        if let Err(error) = write_file(&file, &content, Readers::Unrestricted) {
+            status.code = ReturnCode::OPEN_FILE;
+            status.detail = Some(format!("{}: {error}", file.display()));
         }
     }
 
+    let written = dump.is_some() && status.code.is_success();
     context.end(&Reply::AttributesRead(AttributesRead {
         status,
         dump,

@@ -147,6 +147,7 @@ fn input(
 }
 
 fn wrap_or_unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
+    // An oversized file is reported before a missing mode.
     let file = input(arguments, &FILE, arguments.get(&MODE))?;
     warn_of_default_iv(context, arguments);
 
@@ -195,6 +196,7 @@ fn run(
     let answer = context.begin().wrap_on_host(direction, key, iv.as_deref(), &input.content);
 
     let mut status = answer.status;
+    // An unwrapped key is plaintext, so only the file's owner may read it.
     let readers = if direction == HostWrap::Wrap { Readers::Unrestricted } else { Readers::Owner };
     output_file::write(&mut status, &file, answer.value.as_deref(), readers);
     HostWrapped { direction, pkcs8: false, status, result: answer.value, file }

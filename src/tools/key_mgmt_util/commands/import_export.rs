@@ -110,22 +110,18 @@ pub fn export(
         Err(code) => return Ok(code),
     };
 
-    // Check the key's class before exporting it. If the class can't be read, carry on: the export
-    // will report the error.
     let mut request = context.begin();
-    let actual_class = request.get_attribute(key, Attribute::Class.number()).value;
-    if let Some(AttributeDump::One(_, AttributeValue::Byte(number))) = actual_class
-        && number != class.number()
-    {
-        let wanted = if class == Class::Secret { "symmetric" } else { "private" };
-        context.error("\n{i}{} is not a {} key\n", &[&key, &wanted]);
+    if has_other_class(&request, key, class) {
+        let class_name = if class == Class::Secret { "symmetric" } else { "private" };
+        context.error("\n{i}{} is not a {} key\n", &[&key, &class_name]);
         return Ok(ReturnCode::INVALID_INPUT);
     }
 
     let on_host = host_key.is_some();
     let (step, answer) =
-        request.export_key(key, wrapping_key, host_key.as_ref().map(|key| key.as_slice()));
+        request.export_key(key, wrapping_key, host_key.as_deref().map(Vec::as_slice));
 
+    // `write_key` sets `opened` and `written` as it gets that far.
     let mut exported = Exported {
         class,
         step,
@@ -141,6 +137,15 @@ pub fn export(
         output_file::fail(&mut exported.status, &exported.file, &error);
     }
     context.end(&Reply::KeyExported(exported))
+}
+
+/// Whether `key` is known not to be of `class`. If its class can't be read, the export will report
+/// that error.
+fn has_other_class(hsm: &kmu_hsm::Admitted<'_>, key: Handle, class: Class) -> bool {
+    match hsm.get_attribute(key, Attribute::Class.number()).value {
+        Some(AttributeDump::One(_, AttributeValue::Byte(number))) => number != class.number(),
+        _ => false,
+    }
 }
 
 /// Writes the key file, and records in `exported` which steps succeeded.

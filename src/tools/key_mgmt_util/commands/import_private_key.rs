@@ -72,6 +72,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
             return Ok(ReturnCode::OPEN_FILE);
         }
     };
+    // A fake PEM file only refers to a key that is in the HSM already.
     if let Ok(Examined::Handle(handle)) = fake_pem::examine(&content.text) {
         context.show(&Reply::AlreadyImported(Handle(handle)));
         return Ok(ReturnCode::INVALID_USER_INPUT);

@@ -64,25 +64,22 @@ pub static COMMAND: Command = Command {
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let user_type = arguments.required(&USER_TYPE)?;
-    let asks_for_password = arguments.has(&HIDDEN);
-    if !asks_for_password {
-        // A missing password is reported before an invalid user type or a missing name.
-        arguments.required(&PASSWORD)?;
-    }
+    // A missing password is reported before an invalid user type or a missing name.
+    let given_password =
+        if arguments.has(&HIDDEN) { None } else { Some(arguments.required(&PASSWORD)?) };
     let login_type = LoginType::from_word(&user_type)
         .ok_or_else(|| Usage::error("Invalid user type specified."))?;
     let name = arguments.required(&NAME)?;
 
-    let password = if asks_for_password {
-        match context.ask_password() {
+    let password = match given_password {
+        Some(password) => password,
+        None => match context.ask_password() {
             Ok(password) => password,
             Err(reason) => {
                 context.show(&no_password_reply(reason));
                 return Ok(ReturnCode::INVALID_USER_INPUT);
             }
-        }
-    } else {
-        arguments.required(&PASSWORD)?
+        },
     };
 
     // Match per-user faults against the user who is logging in.

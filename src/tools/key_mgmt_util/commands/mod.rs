@@ -139,17 +139,15 @@ pub fn run(
     words: &[Word],
     is_extended: bool,
 ) -> LineOutcome {
-    let (name, words) = match words {
-        [] => ("help", words),
-        [name, rest @ ..] => (name.as_str(), rest),
-    };
+    let name = words.first().map_or("help", |word| word.as_str());
+    let arguments = words.get(1..).unwrap_or_default();
     if is_exit(name) {
         return LineOutcome::Exit;
     }
 
     let unknown = |name| unknown_reply(name, session.vendor(), is_extended, console.presentation());
     if name == "help" || asks_for_help(name) {
-        let topic = words.first().map_or("help", |word| word.as_str());
+        let topic = arguments.first().map_or("help", |word| word.as_str());
         let reply = help_reply(topic).unwrap_or_else(|| unknown(topic));
         presenter.show(&reply, console);
         return LineOutcome::Helped;
@@ -161,7 +159,7 @@ pub fn run(
 
     let request = RequestInfo { command: command.name(), operation: command.operation, user: None };
     let context = &mut Context { session, request, console, presenter, nearest_name };
-    match parse_and_run(command, words, context, is_extended) {
+    match parse_and_run(command, arguments, context, is_extended) {
         Ok(code) => LineOutcome::Ran(code),
         Err(usage) => reject(command, usage, context),
     }
@@ -175,10 +173,7 @@ fn parse_and_run(
     context: &mut Context<'_>,
     is_extended: bool,
 ) -> Result<ReturnCode, Usage> {
-    let session = &*context.session;
-    let lookup = |label: &str| keys_labeled(session, label);
-    let keys: Option<KeyLookup<'_>> = if is_extended { Some(&lookup) } else { None };
-    let arguments = parse(command, words, session.fips_mode(), session.vendor(), keys)?;
+    let arguments = parse_for_session(command, words, context.session, is_extended)?;
     for file in arguments.unreadable_files() {
         context.show(&Reply::UnreadableFile(file.clone()));
     }
@@ -197,6 +192,19 @@ fn parse_and_run(
         }
     }
     Ok(code)
+}
+
+/// Parses `words` by the rules of the session's cluster. `is_extended` allows `@LABEL` in place of
+/// a key handle.
+fn parse_for_session(
+    command: &'static Command,
+    words: &[Word],
+    session: &Session,
+    is_extended: bool,
+) -> Result<Arguments, Usage> {
+    let find_keys = |label: &str| keys_labeled(session, label);
+    let key_lookup: Option<KeyLookup<'_>> = if is_extended { Some(&find_keys) } else { None };
+    parse(command, words, session.fips_mode(), session.vendor(), key_lookup)
 }
 
 /// The handle and class of each of the user's keys that has this label.
@@ -220,6 +228,7 @@ fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Lin
     {
         let code = status.code;
         if command.partition_query == PartitionQuery::BeforeChecks {
+            // The query fails before the checks would run, so drop their messages.
             usage.messages.truncate(usage.messages_before_checks);
         }
         context.show(&Reply::PartitionQueryFailed(usage, status));
@@ -234,21 +243,40 @@ fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Lin
 /// Returns hints about the arguments that may have made a command fail: key handles or user IDs
 /// that don't exist, and an `-m_value` that is too large. Omits what `code` already makes clear.
 fn failure_hints(session: &mut Session, arguments: &Arguments, code: ReturnCode) -> Vec<String> {
-    let mut hints = Vec::new();
     // With only one handle on the line, it's obvious which one is invalid.
-    let is_clear = code == ReturnCode::INVALID_HANDLE && arguments.all::<Handle>().count() == 1;
-    if is_clear || code.is_success() {
-        return hints;
+    let is_obvious = code == ReturnCode::INVALID_HANDLE && arguments.all::<Handle>().count() == 1;
+    if is_obvious || code.is_success() {
+        return Vec::new();
     }
 
+    let mut hints = unknown_key_hints(session, arguments);
+    hints.extend(unknown_user_hints(session, arguments));
+    if code != ReturnCode::M_VALUE_TOO_LARGE
+        && let Some(hint) = m_value_hint(arguments)
+    {
+        hints.push(hint);
+    }
+    hints
+}
+
+fn unknown_key_hints(session: &mut Session, arguments: &Arguments) -> Vec<String> {
     // Check the key handles only if a crypto user is logged in, since other users can't use keys.
     let is_crypto_user = session.user().is_some_and(|(kind, _)| kind == UserType::CryptoUser);
+    if !is_crypto_user {
+        return Vec::new();
+    }
+
+    let mut hints = Vec::new();
     for (flag, key) in arguments.all::<Handle>() {
-        if is_crypto_user && is_unknown_key(session, *key) {
+        if is_unknown_key(session, *key) {
             hints.push(format!("{flag} {key}: there is no such key"));
         }
     }
+    hints
+}
 
+fn unknown_user_hints(session: &mut Session, arguments: &Arguments) -> Vec<String> {
+    let mut hints = Vec::new();
     for (flag, users) in arguments.all::<Vec<UserId>>() {
         for user in users.iter().filter(|user| is_unknown_user(session, **user)) {
             hints.push(format!(
@@ -256,16 +284,20 @@ fn failure_hints(session: &mut Session, arguments: &Arguments, code: ReturnCode)
             ));
         }
     }
+    hints
+}
 
-    let Some(m_value) = arguments.get(&new_key_flags::M_VALUE) else { return hints };
+/// Returns a hint if `-m_value` asks for more approvers than the key has users.
+fn m_value_hint(arguments: &Arguments) -> Option<String> {
+    let m_value = arguments.get(&new_key_flags::M_VALUE)?;
     let shared_with = arguments.get(&new_key_flags::USERS).unwrap_or_default();
     let max_approvers = shared_with.len() + 1;
-    if usize::from(m_value) > max_approvers && code != ReturnCode::M_VALUE_TOO_LARGE {
-        hints.push(format!(
-            "-m_value {m_value}: must be at most {max_approvers} (the owner plus the users in -u)"
-        ));
+    if usize::from(m_value) <= max_approvers {
+        return None;
     }
-    hints
+    Some(format!(
+        "-m_value {m_value}: must be at most {max_approvers} (the owner plus the users in -u)"
+    ))
 }
 
 /// Builds the reply to `help TOPIC`, or returns `None` if `topic` isn't a command. The real tool
@@ -318,13 +350,13 @@ fn unknown_command(name: &str) -> String {
 
 /// Suggests an inspection command, such as `$ ls`, for an unknown command such as `ls` or `cat`.
 fn inspection_hint(name: &str, presentation: Presentation) -> Option<String> {
-    let keys = if presentation.has_key_view { keys::NAME } else { "$ keys" };
+    let keys_command = if presentation.has_key_view { keys::NAME } else { "$ keys" };
     let name = name.to_lowercase();
     let advice: &str = match name.strip_prefix(inspect::PREFIX).unwrap_or(&name) {
         "" => return Some(format!("unknown command; a $ line must be {}", inspect::usage())),
-        "keys" | "listkeys" => &format!("to list your keys, type {keys}"),
+        "keys" | "listkeys" => &format!("to list your keys, type {keys_command}"),
         "list" | "ls" | "dir" => {
-            &format!("type {keys} for your keys, $ ls for files, or listUsers for users")
+            &format!("type {keys_command} for your keys, $ ls for files, or listUsers for users")
         }
         "cat" | "less" | "more" => "to show a file, type $ cat FILE",
         "hex" | "hexdump" | "xxd" => "to show a binary file, type $ hex FILE",

@@ -39,6 +39,7 @@ pub static COMMAND: Command = Command {
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let object = arguments.required(&OBJECT)?;
+    // This tool can set only `OBJ_ATTR_TOKEN`, and prompts for its value.
     let status = if arguments.required(&ATTRIBUTE)? == Attribute::Token.number() {
         match context.ask_boolean() {
             Ok(value) => context.begin().set_token(object, value).status,

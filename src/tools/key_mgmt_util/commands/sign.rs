@@ -133,13 +133,14 @@ fn run_sign(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
     let mechanism = Mechanism::from_number(arguments.required(&SIGNATURE_MECHANISM)?);
     let file = arguments.required(&OUTPUT)?;
     let key = arguments.required(&PRIVATE_KEY)?;
-    if let Err(status) = read_key_type(context, key) {
+    if let Err(status) = check_key_type_is_readable(context, key) {
         return context.end(&Reply::Signed(status, file));
     }
 
     let answer = context.begin().sign(key, mechanism, &message.content);
     let mut status = answer.status;
     report_if_unreachable(context, status.code);
+    // Tell `kmu run` where the real tool would have behaved differently.
     if status.code.is_success() && journal::is_kept() {
         note_differences(context, key);
     }
@@ -165,6 +166,7 @@ enum CurveSupport {
     Unsupported,
 }
 
+/// Whether the real tool can sign and verify with the curve of this key.
 fn curve_support(context: &mut Context<'_>, handle: Handle) -> CurveSupport {
     /// The OpenSSL NIDs of prime256v1, secp256k1 and secp384r1.
     const AWS_CURVES: [u32; 3] = [415, 714, 715];
@@ -186,7 +188,7 @@ fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<Return
     let signature = arguments.required(&SIGNATURE)?;
     let mechanism = Mechanism::from_number(arguments.required(&VERIFY_MECHANISM)?);
     let key = arguments.required(&PUBLIC_KEY)?;
-    if let Err(status) = read_key_type(context, key) {
+    if let Err(status) = check_key_type_is_readable(context, key) {
         return context.end(&Reply::Verified(Answer { status, value: None }));
     }
 
@@ -204,7 +206,7 @@ fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<Return
 
 /// Reads the key's type, as the real client does before it signs or verifies. Prints an error if
 /// the type can't be read.
-fn read_key_type(context: &mut Context<'_>, key: Handle) -> Result<(), Status> {
+fn check_key_type_is_readable(context: &mut Context<'_>, key: Handle) -> Result<(), Status> {
     let request = context.session.begin_without_fault();
     let status = request.get_attribute(key, Attribute::KeyType.number()).status;
     if status.code.is_success() {

@@ -110,12 +110,31 @@ pub static COMMAND: Command = Command {
 
 fn unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     check_mechanism(context, arguments.has(&MECHANISM))?;
-    let file = arguments.required(&FILE)?;
+    let request = unwrap_request(arguments)?;
+
+    let (step, mut answer) = context.begin().unwrap_key(&request);
     let has_header = !arguments.has(&NO_HEADER);
+    if has_header {
+        return Ok(finish::key(context, arguments, KeyOrigin::Unwrap, answer, Reply::KeyCreated));
+    }
+
+    // Warn about flags that have no effect with the mechanism. Only here is the mechanism known,
+    // because a header may name a different one than `request` does.
+    if answer.status.code.is_success() && answer.status.detail.is_none() {
+        answer.status.detail = ignored_flags(arguments, request.how.mechanism);
+    }
+    let reply = |created| Reply::BareKeyUnwrapped(created, step);
+    Ok(finish::key(context, arguments, KeyOrigin::Unwrap, answer, reply))
+}
+
+fn unwrap_request(arguments: &Arguments) -> Result<UnwrapKey, Usage> {
+    let file = arguments.required(&FILE)?;
     let label = arguments.get(&LABEL);
-    let described = if has_header { None } else { Some(describe_bare_key(arguments)?) };
-    let iv = arguments.get(&IV_FILE).map(|file| file.content.to_vec());
-    let request = UnwrapKey {
+    let described =
+        if arguments.has(&NO_HEADER) { Some(describe_bare_key(arguments)?) } else { None };
+    let iv = arguments.get(&IV_FILE).map(|iv_file| iv_file.content.to_vec());
+
+    Ok(UnwrapKey {
         wrapped: file.content.to_vec(),
         unwrapping_key: arguments.required(&UNWRAPPING_KEY)?,
         how: wrap_mechanism(arguments, iv),
@@ -123,20 +142,7 @@ fn unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode
         described,
         labelled: label.is_some(),
         options: new_key_flags::options_with_label(arguments, label.unwrap_or_default()),
-    };
-
-    let (step, mut answer) = context.begin().unwrap_key(&request);
-    if has_header {
-        return Ok(finish::key(context, arguments, KeyOrigin::Unwrap, answer, Reply::KeyCreated));
-    }
-
-    // Warn about flags that have no effect with the mechanism. That's possible only without a
-    // header, whose mechanism may differ from the one in `request`.
-    if answer.status.code.is_success() && answer.status.detail.is_none() {
-        answer.status.detail = ignored_flags(arguments, request.how.mechanism);
-    }
-    let reply = |created| Reply::BareKeyUnwrapped(created, step);
-    Ok(finish::key(context, arguments, KeyOrigin::Unwrap, answer, reply))
+    })
 }
 
 /// Reads the flags that are required when there is no header to describe the key.

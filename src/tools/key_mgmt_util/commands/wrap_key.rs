@@ -10,7 +10,7 @@ use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
 use kmu_hsm::crypto::wrap::{Hash, Mechanism};
 use kmu_hsm::key::Class;
 use kmu_hsm::settings::{Firmware, Vendor};
-use kmu_hsm::{WrapKey, WrapMechanism};
+use kmu_hsm::{WrapKey, WrapMechanism, WrappedKey};
 
 static KEY: Flag<Handle> = Flag::required(
     "-k",
@@ -203,47 +203,63 @@ pub fn ignored_flags(arguments: &Arguments, mechanism: Mechanism) -> Option<Stri
 
 fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     check_mechanism(context, arguments.has(&MECHANISM))?;
-    let file = arguments.required(&OUTPUT)?;
-    let header = !arguments.has(&NO_HEADER);
+    let key_file = arguments.required(&OUTPUT)?;
     let how = wrap_mechanism(arguments, None);
-
-    let iv_file = arguments.get(&IV_OUTPUT);
-    let needs_iv_file = how.mechanism == Mechanism::AesGcm && !header;
-    if needs_iv_file && iv_file.is_none() {
-        return Err(Usage::error("IV file (-iv_file) is missing for AES_GCM without header."));
-    }
-    if iv_file.as_ref().is_some_and(|iv| is_same_file(iv, &file)) {
-        return Err(Usage::error("IV file (-iv_file) and wrapped key file (-out) are the same."));
-    }
-
-    let ignored_flags = ignored_flags(arguments, how.mechanism);
+    let iv_file = checked_iv_file(arguments, how.mechanism, &key_file)?;
     let request = WrapKey {
         key: arguments.required(&KEY)?,
         wrapping_key: arguments.required(&WRAPPING_KEY)?,
         how,
-        header,
+        header: !arguments.has(&NO_HEADER),
     };
-    let answer = context.begin().wrap_key(&request);
 
+    let answer = context.begin().wrap_key(&request);
     let mut status = answer.status;
-    let mut length = 0;
     if let Some(wrapped) = &answer.value {
-        length = wrapped.length;
-        let mut outputs = vec![Output { path: &file, content: &wrapped.file }];
-        if let Some(iv) = &wrapped.drawn_vector
-            && let Some(path) = &iv_file
-        {
-            outputs.push(Output { path, content: iv });
-        }
+        let outputs = outputs_for(wrapped, &key_file, iv_file.as_deref());
         if let Err((path, error)) = write_together(&outputs) {
             output_file::fail(&mut status, path, &error);
         }
     }
 
+    // With nothing else to report, warn about flags that had no effect.
     if status.code.is_success() && status.detail.is_none() {
-        status.detail = ignored_flags;
+        status.detail = ignored_flags(arguments, request.how.mechanism);
     }
-    context.end(&Reply::KeyWrapped(status, file, length))
+    let wrapped_length = answer.value.map_or(0, |wrapped| wrapped.length);
+    context.end(&Reply::KeyWrapped(status, key_file, wrapped_length))
+}
+
+/// Returns the path in `-iv_file`. Fails if it is needed but missing, or is `key_file` too.
+fn checked_iv_file(
+    arguments: &Arguments,
+    mechanism: Mechanism,
+    key_file: &Path,
+) -> Result<Option<PathBuf>, Usage> {
+    let iv_file = arguments.get(&IV_OUTPUT);
+    let needs_iv_file = mechanism == Mechanism::AesGcm && arguments.has(&NO_HEADER);
+    if needs_iv_file && iv_file.is_none() {
+        return Err(Usage::error("IV file (-iv_file) is missing for AES_GCM without header."));
+    }
+    if iv_file.as_ref().is_some_and(|path| is_same_file(path, key_file)) {
+        return Err(Usage::error("IV file (-iv_file) and wrapped key file (-out) are the same."));
+    }
+    Ok(iv_file)
+}
+
+/// The files to write: the wrapped key, and the IV if the HSM generated one and it has a path.
+fn outputs_for<'a>(
+    wrapped: &'a WrappedKey,
+    key_file: &'a Path,
+    iv_file: Option<&'a Path>,
+) -> Vec<Output<'a>> {
+    let mut outputs = vec![Output { path: key_file, content: &wrapped.file }];
+    if let Some(iv) = &wrapped.drawn_vector
+        && let Some(path) = iv_file
+    {
+        outputs.push(Output { path, content: iv });
+    }
+    outputs
 }
 
 /// A file to write.

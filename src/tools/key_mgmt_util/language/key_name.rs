@@ -62,6 +62,7 @@ impl<'a> KeyName<'a> {
         }
     }
 
+    /// Explains that none of `labeled`, the keys that have this label, is of one of `classes`.
     fn explain_no_match(self, classes: &[Class], labeled: &[(Handle, Class)]) -> String {
         if !labeled.is_empty() {
             let classes: Vec<_> = classes.iter().map(Class::to_string).collect();
@@ -72,12 +73,12 @@ impl<'a> KeyName<'a> {
             return String::from("you have no key with this label; put the quote before the @");
         }
 
-        let others = if classes.contains(&Class::Public) {
+        let public_key_note = if classes.contains(&Class::Public) {
             " (another user's public key needs its handle)"
         } else {
             ""
         };
-        format!("you have no key with this label{others}; $ keys lists your keys")
+        format!("you have no key with this label{public_key_note}; $ keys lists your keys")
     }
 
     /// Lists the matching keys, and suggests each `CLASS@LABEL` that would select exactly one.

@@ -40,14 +40,14 @@ pub fn parse(
     let mut parser = Parser { keys, ..Parser::default() };
     parser.arguments.fips_mode = fips_mode;
     parser.arguments.vendor = vendor;
-    let rest = parser.read(command, words, vendor);
+    let unparsed_words = parser.read(command, words, vendor);
 
     if parser.usage.unknown_curve {
         // The real client stops parsing here. Parse the rest to report its errors too.
-        let mut further = Parser::default();
-        further.read(command, rest, vendor);
-        parser.usage.reasons.append(&mut further.usage.reasons);
-        parser.usage.reasons.append(&mut further.arguments.hints);
+        let mut rest_parser = Parser::default();
+        rest_parser.read(command, unparsed_words, vendor);
+        parser.usage.reasons.append(&mut rest_parser.usage.reasons);
+        parser.usage.reasons.append(&mut rest_parser.arguments.hints);
         return Err(parser.usage);
     }
     parser.finish(command)
@@ -99,32 +99,37 @@ impl Parser<'_> {
             }
 
             let mut flags = command.flags_of(vendor);
-            let flag = flags.find(|flag| flag.declaration().name == word.as_str());
-            let Some(flag) = flag else {
-                self.reject_unknown(command, words, at, vendor);
-                continue;
-            };
-            if self.is_repetition(flag) {
-                self.reject(format!("{} was specified twice", word.as_str()));
-                continue;
+            match flags.find(|flag| flag.declaration().name == word.as_str()) {
+                Some(flag) => self.read_flag(flag, value, vendor),
+                None => self.reject_unknown(command, words, at, vendor),
             }
 
-            self.follows_unknown = false;
-            let Declaration { name, placeholder, .. } = *flag.declaration();
-            if value.is_none() && !flag.declaration().is_switch() {
-                self.rejected.push(name);
-                self.reject(format!("{name} needs a value: {placeholder}"));
-                continue;
-            }
-
-            let value = value.map(|value| value.as_str()).unwrap_or_default();
-            self.read_value(flag, value, vendor);
             if self.usage.unknown_curve {
                 let after_value = at + 2;
                 return &words[after_value..];
             }
         }
         &[]
+    }
+
+    /// Parses a known flag and its value, or records why they are invalid.
+    fn read_flag(&mut self, flag: &dyn AnyFlag, value: Option<&Word>, vendor: Vendor) {
+        let Declaration { name, placeholder, .. } = *flag.declaration();
+        if self.is_repetition(flag) {
+            self.reject(format!("{name} was specified twice"));
+            return;
+        }
+
+        // This flag ends any run of unknown words.
+        self.follows_unknown = false;
+        match value {
+            Some(value) => self.read_value(flag, value, vendor),
+            None if flag.declaration().is_switch() => self.read_value(flag, "", vendor),
+            None => {
+                self.rejected.push(name);
+                self.reject(format!("{name} needs a value: {placeholder}"));
+            }
+        }
     }
 
     /// Returns true if `flag` was already given a value and may not be repeated.
@@ -153,22 +158,23 @@ impl Parser<'_> {
     /// Parses `word` as the value of `flag`, and stores the value or records why it's invalid.
     fn read_value(&mut self, flag: &dyn AnyFlag, word: &str, vendor: Vendor) {
         let declaration = flag.declaration();
-        let mut label_error = None;
-        let parsed = match self.resolve(declaration, word) {
+        let resolved_label = self.resolve_label(declaration, word);
+        let parsed = match resolved_label {
             Ok(Some(handle)) => flag.read(&handle.to_string()),
             Ok(None) => flag.read(word),
             // The label didn't select a key. Parse `@LABEL` as if it were a handle, so that
             // standard output matches the real tool's (usually a missing flag error). The actual
             // reason goes to standard error.
-            Err(reason) => {
+            Err(_) => {
                 self.usage.has_unresolved_name = true;
-                label_error = Some(reason);
                 flag.read(word)
             }
         };
 
         match parsed {
             Ok(value) => {
+                // A value that parses is kept even if it's out of range, with a hint in case the
+                // command fails.
                 if !declaration.valid.contains(word) {
                     self.arguments.hints.push(declaration.explain_rejection(word, vendor));
                 }
@@ -181,8 +187,8 @@ impl Parser<'_> {
             Err(rejection) => {
                 let reason = if let Rejection::UnreadableFile(file, _) = &rejection {
                     file.detail()
-                } else if let Some(reason) = label_error {
-                    reason
+                } else if let Err(label_error) = resolved_label {
+                    label_error
                 } else {
                     self.explain_rejection(declaration, word, vendor)
                 };
@@ -224,7 +230,7 @@ impl Parser<'_> {
 
     /// Resolves `@LABEL` to a handle. Returns `None` if `word` isn't such a reference, or if that
     /// syntax is disabled (`self.keys` is `None`).
-    fn resolve(&mut self, flag: &Declaration, word: &str) -> Result<Option<Handle>, String> {
+    fn resolve_label(&mut self, flag: &Declaration, word: &str) -> Result<Option<Handle>, String> {
         let Some(find_keys) = self.keys else { return Ok(None) };
         let Some(name) = flag.key_name(word) else { return Ok(None) };
 
@@ -263,6 +269,7 @@ impl Parser<'_> {
             self.report_missing_flags(command);
         }
 
+        // Record the state before the checks, whose messages may make the line invalid too.
         self.arguments.shows_help = self.help_requested || self.is_invalid();
         self.usage.messages_before_checks = self.usage.messages.len();
         for check in command.checks {
@@ -291,14 +298,14 @@ impl Parser<'_> {
                 continue;
             }
 
+            // Don't call a flag omitted if it may be misspelled, or just had an invalid value.
             let may_have_been_typed = self.saw_unknown || self.rejected.contains(&flag.name);
             if !may_have_been_typed {
                 self.usage.reasons.push(flag.explain_omission());
             }
 
-            if !self.has_error
-                && let Some(message) = flag.missing_message()
-            {
+            let is_first_error = !self.has_error;
+            if is_first_error && let Some(message) = flag.missing_message() {
                 self.usage.messages.push(message);
             }
             self.has_error = true;

@@ -122,11 +122,11 @@ pub fn render(form: &AttributeFormat, dump: &AttributeDump) -> String {
 /// The size in bytes and the attribute count that the client prints for a full dump (`-a 512`).
 pub fn size_and_count(
     form: &AttributeFormat,
-    all: &[(Attribute, AttributeValue)],
+    attributes: &[(Attribute, AttributeValue)],
 ) -> (usize, usize) {
     let mut size = form.label_and_id_size;
     let mut count = 0;
-    for (_, value) in dumped(form, all) {
+    for (_, value) in dumped(form, attributes) {
         let length = match value {
             AttributeValue::Byte(_) => 1,
             AttributeValue::Number(_) => 4,

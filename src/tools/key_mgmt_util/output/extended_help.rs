@@ -44,13 +44,14 @@ fn indented(lines: &[&str]) -> String {
 
 /// Describes what kmu adds to the real tool, wrapped to `width` if that is known.
 pub fn additions(width: Option<usize>, presentation: Presentation) -> String {
-    let mut lines = inspect::usage();
-    if presentation.has_key_view {
-        lines = format!("{}, {lines}", keys::NAME);
-    }
+    let commands = if presentation.has_key_view {
+        format!("{}, {}", keys::NAME, inspect::usage())
+    } else {
+        inspect::usage()
+    };
 
     let text = format!(
-        "In kmu, you can write @LABEL in place of a key handle, and also type:\n  {lines}\n"
+        "In kmu, you can write @LABEL in place of a key handle, and also type:\n  {commands}\n"
     );
     fit(&text, width.unwrap_or(usize::MAX))
 }

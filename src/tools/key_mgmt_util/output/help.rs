@@ -23,8 +23,8 @@ pub fn render(style: Style, command: &Command) -> String {
 
     // The real client prints trailing spaces here.
     let spaces = if command.group == Group::Quorum { "   " } else { "" };
-    let help_flag = format!("Shows this text{spaces}");
-    text += &format_flag(indent, "Where: -h", &[help_flag], command.column);
+    let help_explanation = format!("Shows this text{spaces}");
+    text += &format_flag(indent, "Where: -h", &[help_explanation], command.column);
 
     for flag in command.flags_of(style.vendor) {
         let declaration = flag.declaration();
@@ -32,7 +32,8 @@ pub fn render(style: Style, command: &Command) -> String {
         if explanation.is_empty() {
             continue;
         }
-        let name = format!("\n       {}", declaration.name);
+        let name = format!("       {}", declaration.name);
+        text.push('\n');
         text += &format_flag(indent, &name, &explanation, command.column);
     }
     text + &ending(style, command)
@@ -59,7 +60,16 @@ fn syntax_lines(style: Style, command: &Command) -> String {
 /// Start a line with a tab to opt out of the alignment. The first line then begins two spaces after
 /// the flag, and a later line has its tabs replaced with `indent`.
 fn format_flag(indent: &str, flag: &str, explanation: &[String], column: usize) -> String {
-    let mut text = explanation.first().cloned().unwrap_or_default();
+    let first_line = explanation.first().map_or("", String::as_str);
+    let mut text = match first_line.strip_prefix('\t') {
+        Some(unaligned_line) => format!("{flag}  {unaligned_line}"),
+        None => {
+            // Leave at least one space after a flag that extends to `column`.
+            let padding = " ".repeat(column.saturating_sub(flag.len()).max(1));
+            format!("{flag}{padding}{first_line}")
+        }
+    };
+
     for line in explanation.iter().skip(1) {
         text.push('\n');
         if line.starts_with('\t') {
@@ -69,16 +79,10 @@ fn format_flag(indent: &str, flag: &str, explanation: &[String], column: usize) 
             text += line;
         }
     }
-
-    // Leave at least one space after a flag that extends to `column`.
-    let length = flag.trim_start_matches('\n').len();
-    let spaces = " ".repeat(column.saturating_sub(length).max(1));
-    match text.strip_prefix('\t') {
-        Some(text) => format!("{flag}  {text}"),
-        None => format!("{flag}{spaces}{text}"),
-    }
+    text
 }
 
+/// Renders the text that follows the last flag in a command's help.
 fn ending(style: Style, command: &Command) -> String {
     match command.ending {
         Ending::Line => String::from("\n"),

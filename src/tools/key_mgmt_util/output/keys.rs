@@ -97,11 +97,13 @@ fn import_steps(
 pub fn key_exported(style: Style, exported: &Exported) -> String {
     let labels = &style.templates.calls;
     let code = last_export_step_code(exported);
+    // An export that ended at its first step has failed there.
     if exported.step == ExportStep::Wrap {
         return style.result(labels.export_wrap, code);
     }
 
     let mut text = style.result(labels.export_wrap, ReturnCode::SUCCESS);
+    // With `-wk`, unwrapping runs on the host and has no result line, only a message if it fails.
     if !exported.on_host {
         text += &style.result(labels.export_unwrap, code);
     } else if !code.is_success() {
@@ -153,17 +155,17 @@ fn secret_key_file(style: Style, exported: &Exported) -> String {
 /// Renders the result of `wrapKey`.
 pub fn key_wrapped(style: Style, status: &Status, file: &Path, length: usize) -> String {
     let indent = style.indent;
-    let result = style.result(style.templates.calls.wrap, status.code);
+    let result_line = style.result(style.templates.calls.wrap, status.code);
     let file_message = match status.code {
         ReturnCode::SUCCESS => style.fill(style.templates.wrapped, &[&file.display(), &length]),
         ReturnCode::WRITE_OUTPUT_FILE => {
             format!("\n{indent}Failed to write Wrapped Key to a file.\n")
         }
-        _ => return result,
+        _ => return result_line,
     };
 
-    let wrapped = format!("\n{indent}Key Wrapped.\n{file_message}");
-    if style.templates.wrap_result_first { result + &wrapped } else { wrapped + &result }
+    let summary = format!("\n{indent}Key Wrapped.\n{file_message}");
+    if style.templates.wrap_result_first { result_line + &summary } else { summary + &result_line }
 }
 
 /// Renders the result of a command that creates a key with a single API call.

@@ -53,21 +53,25 @@ pub fn help_table(style: Style) -> String {
 
 /// Lists the command names by group, wrapped to `width` columns.
 pub fn brief_help(vendor: Vendor, width: usize) -> String {
-    let line = |text: &str, indent| fill(text, width.min(MAX_WIDTH), indent) + "\n";
-    let mut text = String::from("\n") + &line("Type \"help COMMAND\" for details. Commands:", 0);
+    const NO_INDENT: usize = 0;
+    const HANGING_INDENT: usize = 4;
+
+    let wrap = |line: &str, indent| fill(line, width.min(MAX_WIDTH), indent) + "\n";
+    let mut text = String::from("\n");
+    text += &wrap("Type \"help COMMAND\" for details. Commands:", NO_INDENT);
     for (group, headings) in GROUPS {
         let members = COMMANDS.iter().filter(|command| command.group == group);
         let names = members.map(|command| command.name()).collect::<Vec<_>>();
         // The last heading is the most specific.
         let heading = headings.last().unwrap_or(&"").trim_end_matches(':');
-        text += &line(&format!("  {heading}: {}", names.join(" ")), 4);
+        text += &wrap(&format!("  {heading}: {}", names.join(" ")), HANGING_INDENT);
     }
 
     let missing = unsupported(vendor).count();
     if missing > 0 {
-        text += &line(
+        text += &wrap(
             &format!("The real tool has {missing} more commands that kmu doesn't support."),
-            0,
+            NO_INDENT,
         );
     }
     text

@@ -208,28 +208,32 @@ impl OutputFormat {
 
     /// Renders a notice from the shell, as opposed to a command's reply.
     pub fn notice(&self, notice: Notice<'_>, format: Format) -> String {
-        let indent = self.indent.text();
-        let reason = match notice {
+        match notice {
             Notice::SingleCommand(words) => {
-                let words: String =
+                let command: String =
                     words.iter().map(|word| format!(" {} ", word.as_str())).collect();
-                return format!("Command:{words}\n");
+                format!("Command:{command}\n")
             }
-            Notice::ScriptLine(line) => return format!("Command String: {line} \n"),
-            Notice::ScriptComment(line) => return format!("Comment: {line} \n"),
+            Notice::ScriptLine(line) => format!("Command String: {line} \n"),
+            Notice::ScriptComment(line) => format!("Comment: {line} \n"),
             // The real client prints nothing for a `singlecmd` without a command.
-            Notice::NoCommand if format == Format::Text => return String::new(),
-            Notice::NoCommand => String::from("singlecmd needs a command"),
+            Notice::NoCommand if format == Format::Text => String::new(),
+            Notice::NoCommand => self.error_notice("singlecmd needs a command", format),
             Notice::ScriptMissing(file) => {
-                format!("Failed to open script file {}. ", file.display())
+                let reason = format!("Failed to open script file {}. ", file.display());
+                self.error_notice(&reason, format)
             }
-            Notice::ShellRefused => String::from("shell lines are run with --allow-shell only."),
-        };
+            Notice::ShellRefused => {
+                self.error_notice("shell lines are run with --allow-shell only.", format)
+            }
+        }
+    }
 
+    fn error_notice(&self, reason: &str, format: Format) -> String {
         if format == Format::Json {
-            json::failure(None, &reason)
+            json::failure(None, reason)
         } else {
-            format!("\n{indent}Error: {reason}\n")
+            format!("\n{}Error: {reason}\n", self.indent.text())
         }
     }
 

@@ -215,6 +215,7 @@ fn too_few_servers(successes: usize) -> String {
     )
 }
 
+/// Renders one poll of a new key: each node's status, or the error if there are none.
 fn polled_key(style: Style, polled: &Polled) -> String {
     let indent = style.indent;
     let which = match polled.key {
@@ -237,10 +238,10 @@ fn polled_key(style: Style, polled: &Polled) -> String {
 }
 
 /// Renders the result of `getAttribute`.
-fn attributes_read(style: Style, read: &AttributesRead) -> String {
+fn attributes_read(style: Style, reply: &AttributesRead) -> String {
     let indent = style.indent;
     let mut text = String::new();
-    for (index, passed) in read.attestations.iter().enumerate() {
+    for (index, passed) in reply.attestations.iter().enumerate() {
         // The first attestation covers the attributes' size, and has no heading.
         if index > 0 {
             text += &format!("\n{indent} Verifying attestation for value\n");
@@ -248,17 +249,17 @@ fn attributes_read(style: Style, read: &AttributesRead) -> String {
         text += &keys::attested(indent, *passed);
     }
 
-    match &read.dump {
-        Some(dump) if read.written => {
+    match &reply.dump {
+        Some(dump) if reply.written => {
             if let AttributeDump::All(attributes) = dump {
                 let format = &style.templates.attribute_file;
                 let (size, count) = attribute_file::size_and_count(format, attributes);
                 text += &style.fill(style.templates.attribute_summary, &[&size, &count]);
             }
-            text += &style.fill(style.templates.attributes_written, &[&read.file.display()]);
+            text += &style.fill(style.templates.attributes_written, &[&reply.file.display()]);
         }
         Some(_) => text += "Failed to open file\n ",
         None => {}
     }
-    text + &style.returned("Cfm3GetAttribute", read.status.code)
+    text + &style.returned("Cfm3GetAttribute", reply.status.code)
 }

@@ -129,6 +129,7 @@ pub fn cluster_action_line(action: &str, text: &str, result: Option<Value>) -> S
     let mut record = JsonRecord::default();
     match result {
         Some(Value::Object(result)) => record.result = result,
+        // A record's result is a set of fields, so it can't hold any other kind of value.
         Some(_) => {}
         None => record.messages.push(text.trim().to_owned()),
     }
