@@ -1,6 +1,7 @@
 //! Parses the `approveToken` template, a text file that lists token files and approvers.
 
 use std::path::PathBuf;
+use std::str::Lines;
 
 use kmu_cluster_setup::typography;
 
@@ -16,6 +17,15 @@ struct TemplateField {
     name: &'static str,
     /// The maximum length in bytes of a text value; `None` for a numeric field.
     max_length: Option<usize>,
+}
+
+impl TemplateField {
+    fn accepts(&self, value: &str) -> bool {
+        match self.max_length {
+            Some(max_length) => value.len() <= max_length,
+            None => to_number(value).is_some(),
+        }
+    }
 }
 
 const fn text(name: &'static str, max_length: usize) -> TemplateField {
@@ -85,30 +95,30 @@ impl ApprovalTemplate {
     /// Parses the text of an `approveToken` template: the `HEADER` fields, followed by the
     /// `APPROVAL` fields for each approver. Indentation and unrecognized lines are ignored.
     pub fn parse(content: &str) -> Self {
-        let mut template = Self::default();
-        let mut lines = content.lines().map(str::trim_start);
+        let mut reader = FieldReader { lines: content.lines(), incompatible: Vec::new() };
+        let [token_file, multi_token_file, count] = reader.read_fields(&HEADER).values;
+        let declared_approval_count = to_number(&count).unwrap_or(0) as usize;
 
-        let header = read_fields(&HEADER, &mut lines, &mut template.incompatible);
-        let [token_file, multi_token_file, count] = header.values;
-        template.token_file = token_file.into();
-        template.multi_token_file = multi_token_file.into();
-        template.declared_approval_count = to_number(&count).unwrap_or(0) as usize;
-
-        while template.approvals.len() < template.declared_approval_count.min(MAX_APPROVALS) {
-            let approval = read_fields(&APPROVAL, &mut lines, &mut template.incompatible);
-            if !approval.is_complete {
-                break;
-            }
-            let [user_type, name, file] = approval.values;
-            let user_type = to_number(&user_type).unwrap_or(0);
-            template.approvals.push(ApproverEntry { user_type, name, file: file.into() });
+        let mut approvals = Vec::new();
+        for _ in 0..declared_approval_count.min(MAX_APPROVALS) {
+            let Some(approval) = reader.read_approval() else { break };
+            approvals.push(approval);
         }
 
+        let mut hints = Vec::new();
         if let Some(hint) = typography::in_text(content) {
-            template.hints.push(hint);
+            hints.push(hint);
         }
-        template.hints.extend(missing_lines(content));
-        template
+        hints.extend(missing_lines(content));
+
+        Self {
+            token_file: token_file.into(),
+            multi_token_file: multi_token_file.into(),
+            declared_approval_count,
+            approvals,
+            incompatible: reader.incompatible,
+            hints,
+        }
     }
 }
 
@@ -141,12 +151,13 @@ fn missing_lines(content: &str) -> Vec<String> {
 
 /// The first valid `Number of Approvals` in the lines of a header, or 0.
 fn declared_count(header: &[&str]) -> usize {
-    let mut values = header.iter().filter_map(|line| line.strip_prefix(APPROVAL_COUNT)).map(value);
+    let mut values =
+        header.iter().filter_map(|line| line.strip_prefix(APPROVAL_COUNT)).map(extract_value);
     values.find_map(to_number).unwrap_or(0) as usize
 }
 
 /// Extracts a field's value from the text after its name.
-fn value(rest: &str) -> &str {
+fn extract_value(rest: &str) -> &str {
     let rest = rest.trim_start_matches([' ', '\t', ':', '=']);
     rest.split(';').next().unwrap_or_default().trim_end()
 }
@@ -159,34 +170,53 @@ struct FieldValues {
     is_complete: bool,
 }
 
-/// Reads `lines` until it has found as many valid values as there are `fields`. Invalid values are
-/// skipped and added to `incompatible`.
-fn read_fields<'a>(
-    fields: &'static [TemplateField; 3],
-    lines: &mut impl Iterator<Item = &'a str>,
-    incompatible: &mut Vec<(&'static str, usize)>,
-) -> FieldValues {
-    let mut values = <[String; 3]>::default();
-    let mut valid_count = 0;
-    while valid_count < fields.len() {
-        let Some(line) = lines.next() else { return FieldValues { values, is_complete: false } };
+/// Reads a template's fields from top to bottom.
+struct FieldReader<'a> {
+    lines: Lines<'a>,
+    /// See [`ApprovalTemplate::incompatible`].
+    incompatible: Vec<(&'static str, usize)>,
+}
 
-        for (field, slot) in fields.iter().zip(&mut values) {
-            let Some(rest) = line.strip_prefix(field.name) else { continue };
-            let value = value(rest);
-            let is_valid = match field.max_length {
-                Some(max_length) => value.len() <= max_length,
-                None => to_number(value).is_some(),
+impl FieldReader<'_> {
+    /// Reads the next approval. Returns `None` if the template ends before it is complete.
+    fn read_approval(&mut self) -> Option<ApproverEntry> {
+        let approval = self.read_fields(&APPROVAL);
+        if !approval.is_complete {
+            return None;
+        }
+        let [user_type, name, file] = approval.values;
+        let user_type = to_number(&user_type).unwrap_or(0);
+        Some(ApproverEntry { user_type, name, file: file.into() })
+    }
+
+    /// Reads as many valid lines as there are `fields`, in any order. A repeated field counts
+    /// again, and so leaves another one empty.
+    fn read_fields(&mut self, fields: &[TemplateField; 3]) -> FieldValues {
+        let mut values = <[String; 3]>::default();
+        for _ in 0..fields.len() {
+            let Some((field_index, text)) = self.next_valid_field(fields) else {
+                return FieldValues { values, is_complete: false };
             };
-            if is_valid {
-                value.clone_into(slot);
-                valid_count += 1;
-            } else {
-                incompatible.push((field.name, value.len()));
+            values[field_index] = text;
+        }
+        FieldValues { values, is_complete: true }
+    }
+
+    /// Advances to the next line that gives one of `fields` a valid value, and returns that field's
+    /// index and value. Notes the invalid values that it skips.
+    fn next_valid_field(&mut self, fields: &[TemplateField]) -> Option<(usize, String)> {
+        for line in &mut self.lines {
+            for (field_index, field) in fields.iter().enumerate() {
+                let Some(rest) = line.trim_start().strip_prefix(field.name) else { continue };
+                let value = extract_value(rest);
+                if field.accepts(value) {
+                    return Some((field_index, value.to_owned()));
+                }
+                self.incompatible.push((field.name, value.len()));
             }
         }
+        None
     }
-    FieldValues { values, is_complete: true }
 }
 
 /// Parses a decimal number, or a hexadecimal one after `0x`. Any text before the `0x` is ignored.

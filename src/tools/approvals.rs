@@ -111,23 +111,25 @@ pub fn read_template(file: &Path) -> Result<ApprovalTemplate, ApprovalError> {
 /// Reads the signed tokens from the token file or the multi-token file. If both are set, the token
 /// file is used unless the multi-token file holds several tokens.
 fn load_tokens(template: &ApprovalTemplate) -> Result<Vec<u8>, ApprovalError> {
-    let single = load_single_token(&template.token_file)?;
+    let single_token = load_single_token(&template.token_file)?;
     let has_multi_file = !template.multi_token_file.as_os_str().is_empty();
-    let multi = match &single {
+    // The multi-token file must be valid if it is set, even if the single token is used in the end.
+    let token_bytes = match &single_token {
         Some(token) if !has_multi_file => token.clone(),
         _ => read_file(&template.multi_token_file)?,
     };
 
-    if multi.is_empty() || !multi.len().is_multiple_of(TOKEN_LENGTH) {
-        return Err(ApprovalError::TokenSize(multi.len()));
+    if token_bytes.is_empty() || !token_bytes.len().is_multiple_of(TOKEN_LENGTH) {
+        return Err(ApprovalError::TokenSize(token_bytes.len()));
     }
     if template.declared_approval_count > MAX_APPROVALS {
         return Err(ApprovalError::TooManyApprovals);
     }
 
-    match multi.len() / TOKEN_LENGTH {
-        1 => Ok(single.unwrap_or(multi)),
-        2..=MAX_TOKENS => Ok(multi),
+    let token_count = token_bytes.len() / TOKEN_LENGTH;
+    match token_count {
+        1 => Ok(single_token.unwrap_or(token_bytes)),
+        2..=MAX_TOKENS => Ok(token_bytes),
         _ => Err(ApprovalError::TooManyTokens),
     }
 }

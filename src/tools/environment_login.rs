@@ -33,8 +33,8 @@ pub struct CompletedLogin {
 /// Logs in as the crypto user `KMU_USER`. Returns false if the variable is not set.
 pub fn log_in(session: &mut Session, presentation: Presentation) -> Result<bool, String> {
     let Some(name) = variable(environment::USER)? else { return Ok(false) };
-    let password =
-        password(presentation)?.ok_or("KMU_USER needs KMU_PASSWORD or KMU_PASSWORD_FILE")?;
+    let password = password_from_environment(presentation)?
+        .ok_or("KMU_USER needs KMU_PASSWORD or KMU_PASSWORD_FILE")?;
 
     let status = send_login(session, key_mgmt_util::NAME, &name, &password);
     if !status.code.is_success() {
@@ -52,7 +52,7 @@ pub fn user_name() -> Result<Word, String> {
 pub fn known_credentials(documented: &DocumentedPasswords) -> Result<Option<(Word, Word)>, String> {
     let name = user_name()?;
     let default = || documented.password_for(&name).map(|password| Word::new(password.to_owned()));
-    let password = password(Presentation::default())?.or_else(default);
+    let password = password_from_environment(Presentation::default())?.or_else(default);
     Ok(password.map(|password| (name, password)))
 }
 
@@ -78,26 +78,28 @@ pub fn log_in_with(
     mut send: impl FnMut(&str, &str) -> Status,
 ) -> Result<CompletedLogin, String> {
     let name = user_name()?;
-    let mut is_guess = false;
-    let mut password = if let Some(password) = password(presentation)? {
-        password
-    } else if let Some(default) = documented.password_for(&name) {
-        is_guess = true;
-        Word::new(default.to_owned())
-    } else {
-        ask_password(&name, "the password is unknown", presentation)?
+    let mut attempt = |password: Word| {
+        let status = send(&name, &password);
+        CompletedLogin { name: name.clone(), password, status }
     };
 
-    let mut status = send(&name, &password);
-    if is_guess && status.code == ReturnCode::LOGIN_FAILURE {
-        password = ask_password(&name, "the default password was rejected", presentation)?;
-        status = send(&name, &password);
-    }
+    let login = if let Some(password) = password_from_environment(presentation)? {
+        attempt(password)
+    } else if let Some(default_password) = documented.password_for(&name) {
+        let default_login = attempt(Word::new(default_password.to_owned()));
+        if default_login.status.code == ReturnCode::LOGIN_FAILURE {
+            attempt(ask_password(&name, "the default password was rejected", presentation)?)
+        } else {
+            default_login
+        }
+    } else {
+        attempt(ask_password(&name, "the password is unknown", presentation)?)
+    };
 
-    if !status.code.is_success() {
-        return Err(failure(&name, &error_hints::text(&status)));
+    if !login.status.code.is_success() {
+        return Err(failure(&name, &error_hints::text(&login.status)));
     }
-    Ok(CompletedLogin { name, password, status })
+    Ok(login)
 }
 
 /// The request that logs in the user `name`, as injected faults see it.
@@ -116,9 +118,9 @@ pub fn send_login(session: &mut Session, tool: &str, name: &str, password: &str)
 /// Prompts for the password of the user `name`. Without a terminal, the error says `why` the
 /// password was needed.
 fn ask_password(name: &str, why: &str, presentation: Presentation) -> Result<Word, String> {
-    let no_terminal = failure(name, &format!("{why}; set KMU_PASSWORD or KMU_PASSWORD_FILE"));
+    let no_terminal_error = failure(name, &format!("{why}; set KMU_PASSWORD or KMU_PASSWORD_FILE"));
     if !io::stdin().is_terminal() && !io::stderr().is_terminal() {
-        return Err(no_terminal);
+        return Err(no_terminal_error);
     }
 
     match ask_hidden(&format!("Enter password for {name}: "), presentation) {
@@ -128,7 +130,7 @@ fn ask_password(name: &str, why: &str, presentation: Presentation) -> Result<Wor
         Err(error) => Err(match error.kind() {
             io::ErrorKind::Interrupted => failure(name, "canceled"),
             io::ErrorKind::UnexpectedEof => failure(name, &error.to_string()),
-            _ => no_terminal,
+            _ => no_terminal_error,
         }),
     }
 }
@@ -139,7 +141,7 @@ fn failure(name: &str, reason: &str) -> String {
 
 /// The password from `KMU_PASSWORD`, or else the first line of `KMU_PASSWORD_FILE`. `None` if
 /// neither is set.
-fn password(presentation: Presentation) -> Result<Option<Word>, String> {
+fn password_from_environment(presentation: Presentation) -> Result<Option<Word>, String> {
     if let Some(password) = variable(environment::PASSWORD)? {
         check_password(environment::PASSWORD, &password, presentation);
         return Ok(Some(password));

@@ -245,6 +245,8 @@ fn user_name(id: UserId, users: &[(UserId, String)]) -> String {
     }
 }
 
+/// A key's curve, ML-DSA parameter set, or length in bits. Returns `None` if that is unknown, as
+/// for a secret key that couldn't be decrypted.
 fn size(index: &KeyIndex, key: Option<&Key>) -> Option<KeySize> {
     let public_key = &index.modulus;
     if KeyType::from_number(index.key_type) == Some(KeyType::Ec) {

@@ -46,6 +46,7 @@ pub struct TranscriptMask {
 }
 
 impl TranscriptMask {
+    /// Returns the transcript's next `line` with its passwords masked.
     pub fn apply(&mut self, line: &str) -> String {
         if let Some(typed) = prompt::after_key_mgmt_util(line) {
             let shown = echoed(
@@ -61,6 +62,7 @@ impl TranscriptMask {
             return self.replace_command(line, typed, &shown);
         }
 
+        // Comments and `$` commands come from the user. Any other line is a tool's output.
         let source = if line.starts_with(['#', '$']) { Source::Typed } else { Source::Printed };
         let mut shown = masked(line, source);
         for word in &self.hidden {
@@ -95,24 +97,38 @@ pub fn with_malformed_words(
 ) -> Vec<Secrecy> {
     let first_joined =
         (0..words.len()).find(|at| secrecy[*at] == Secrecy::Plain && is_joined(&words[*at]));
-    if !is_rejected && first_joined.is_none() {
+    let is_malformed = is_rejected || first_joined.is_some();
+    if !is_malformed {
         return secrecy;
     }
 
     // Suspect the arguments from a joined word on, and those after a name such as `loginHSM`.
+    let first_after_name = first_argument_after_name(words);
+    for (at, class) in secrecy[..words.len()].iter_mut().enumerate().skip(1) {
+        let follows_joined = takes_password && first_joined.is_some_and(|first| at >= first);
+        let follows_name = first_after_name.is_some_and(|first| at >= first);
+        if *class == Secrecy::Plain && (follows_joined || follows_name) {
+            *class = Secrecy::Suspect;
+        }
+    }
+    secrecy
+}
+
+/// Searches a command's arguments for a name that a password may follow, and returns the index in
+/// `words` of the first argument that extends past that name.
+fn first_argument_after_name(words: &[Word]) -> Option<usize> {
     let arguments = Word::new(words[1..].iter().flat_map(|word| [word, " "]).collect());
-    let secret_offset = secret_start(&arguments, Source::Typed);
+    let name_end = secret_start(&arguments, Source::Typed)?;
+
     let mut word_start = 0;
     for (index, word) in words.iter().enumerate().skip(1) {
         let word_end = word_start + word.len();
-        let follows_joined = takes_password && first_joined.is_some_and(|first| index >= first);
-        let follows_name = secret_offset.is_some_and(|offset| word_end > offset);
-        if secrecy[index] == Secrecy::Plain {
-            secrecy[index] = Secrecy::suspect_if(follows_joined || follows_name);
+        if word_end > name_end {
+            return Some(index);
         }
         word_start = word_end + " ".len();
     }
-    secrecy
+    None
 }
 
 /// Whether `word` may be several words that are separated by something other than spaces, such as
@@ -136,27 +152,32 @@ fn masked(text: &str, source: Source) -> String {
 fn secret_start(text: &str, source: Source) -> Option<usize> {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"_-".contains(c));
     let mut words = words.filter(|word| !word.is_empty()).peekable();
-    let mut end = 0;
+    let mut word_end = 0;
     while let Some(word) = words.next() {
-        let start = end + text[end..].find(word)?;
-        end = start + word.len();
+        // `split` gives no offsets, so search from the end of the previous word.
+        let word_start = word_end + text[word_end..].find(word)?;
+        word_end = word_start + word.len();
         let has_arguments = words.peek().is_some_and(|next| is_first_argument(next));
 
         let may_be_command = has_arguments || source == Source::Typed;
         if may_be_command && let Some(name_end) = command_name_end(word) {
-            return Some(start + name_end);
+            return Some(word_start + name_end);
         }
 
         // Abbreviations such as `login` are English words too, so they need arguments to count.
         let is_abbreviation = has_arguments && resembles_name(word);
-        let is_option = word.starts_with("--") && word.ends_with("password");
-        let is_variable = word.ends_with("PASSWORD") || word.ends_with("_PIN");
-        let is_assignment = is_variable && text[end..].starts_with('=');
-        if is_abbreviation || is_option || is_assignment {
-            return Some(end);
+        if is_abbreviation || is_password_setting(word, &text[word_end..]) {
+            return Some(word_end);
         }
     }
     None
+}
+
+/// Whether `word` is an option such as `--password`, or starts an assignment such as `HSM_PIN=`.
+fn is_password_setting(word: &str, text_after: &str) -> bool {
+    let is_option = word.starts_with("--") && word.ends_with("password");
+    let is_variable = word.ends_with("PASSWORD") || word.ends_with("_PIN");
+    is_option || (is_variable && text_after.starts_with('='))
 }
 
 /// If `word` contains one of `NAMES`, or is one in another case, returns the offset after that

@@ -74,15 +74,19 @@ impl Start {
     /// Unused faults in files aren't reported, because many runs can share a file. Returns the
     /// final outcome: with `--strict`, an unused fault is a failure.
     pub fn end(&self, ended: Ended, cluster: &Cluster) -> Ended {
-        // These nodes have no timers, so only request faults are reported.
+        // These nodes have no timers, so only request faults are reported, and time is irrelevant.
         let nodes: Vec<_> = cluster.nodes().into_iter().map(Node::new).collect();
-        let (unused, _) = untriggered(&self.cluster.faults, cluster.unused_faults(), &nodes, 0);
-        for index in &unused {
+        let elapsed = 0;
+        let (unused_indexes, _from_files) =
+            untriggered(&self.cluster.faults, cluster.unused_faults(), &nodes, elapsed);
+        for index in &unused_indexes {
             self.shell.presentation.warn(&unused_fault_warning(&self.cluster.faults[*index]));
         }
 
         match ended {
-            Ended::Normally if !unused.is_empty() && self.shell.strict => Ended::CommandFailed,
+            Ended::Normally if !unused_indexes.is_empty() && self.shell.strict => {
+                Ended::CommandFailed
+            }
             ended => ended,
         }
     }
@@ -111,7 +115,8 @@ pub fn unused_fault_warning(line: &str) -> String {
 /// fails.
 pub fn sdk3_session(cluster: &Arc<Cluster>) -> Result<Session, Error> {
     let session = cluster.session()?;
-    let answer = session.admits(None).into_result();
+    let client_certificate = None;
+    let answer = session.admits(client_certificate).into_result();
     let is_admitted = answer.map_err(|status| Error::Invalid(status.to_string()))?;
     if is_admitted {
         return Ok(session);

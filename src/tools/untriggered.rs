@@ -1,5 +1,7 @@
 //! Finds the injected faults that were never triggered.
 
+use std::collections::BTreeSet;
+
 use std::fmt;
 
 use super::find_target;
@@ -28,26 +30,20 @@ pub fn untriggered(
     nodes: &[Node],
     elapsed: Milliseconds,
 ) -> (Vec<usize>, Vec<Pending>) {
-    let mut unexplained = pending(unused, nodes, elapsed);
-    let mut indexes = Vec::new();
+    let mut unclaimed_faults = pending(unused, nodes, elapsed);
+    let mut line_indexes = BTreeSet::new();
 
-    // If the same fault is given twice, the earlier one is triggered first. Search from the end so
-    // that the later one is reported.
-    for (index, line) in lines.iter().enumerate().rev() {
-        let mut is_untriggered = false;
+    // Each line claims the pending faults that it describes. If the same fault is given twice, the
+    // earlier one is triggered first, so search from the end to report the later one.
+    for (line_index, line) in lines.iter().enumerate().rev() {
         for fault in described_by(line, nodes, elapsed) {
-            if let Some(position) = unexplained.iter().position(|other| *other == fault) {
-                unexplained.remove(position);
-                is_untriggered = true;
+            if let Some(position) = unclaimed_faults.iter().position(|other| *other == fault) {
+                unclaimed_faults.remove(position);
+                line_indexes.insert(line_index);
             }
         }
-        if is_untriggered {
-            indexes.push(index);
-        }
     }
-
-    indexes.reverse();
-    (indexes, unexplained)
+    (line_indexes.into_iter().collect(), unclaimed_faults)
 }
 
 /// Lists `faults`, and the timers of `nodes` that are still running after `elapsed` milliseconds.

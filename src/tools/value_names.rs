@@ -62,6 +62,7 @@ pub fn curves(vendor: Vendor) -> Vec<Choice> {
     vendor.curves().map(curve_choice).collect()
 }
 
+/// Returns the completion choice for a curve's ID, which also matches each name of the curve.
 fn curve_choice(curve: &Curve) -> Choice {
     let standard_names = [curve.name, curve.name.trim_start_matches("NID_"), curve.openssl_name];
     let mut names = Vec::from(standard_names.map(str::to_owned));

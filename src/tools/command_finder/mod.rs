@@ -43,28 +43,36 @@ impl CommandFinder {
     ///
     /// The hint repeats nothing else from the line, which may contain a password.
     pub fn hint(&self, line: &[Word], session: &Session) -> Option<Hint> {
-        let words: Vec<_> = line.iter().map(|word| word.as_str()).collect();
+        let words: Vec<_> = line.iter().map(|name| name.as_str()).collect();
         let words = words.strip_prefix(&["help"]).unwrap_or(&words);
-        let word = *words.first()?;
+        let (&name, arguments) = words.split_first()?;
         let is_known =
-            matches!(word, "help" | "exit" | "quit") || self.tool.command_in(words).is_some();
-        if is_known || word.len() < MIN_PREFIX_LENGTH {
+            matches!(name, "help" | "exit" | "quit") || self.tool.command_in(words).is_some();
+        if is_known || name.len() < MIN_PREFIX_LENGTH {
             return None;
         }
 
-        let local_commands = self.local_commands_like(word, &words[1..]);
+        let local_commands = self.local_commands_like(name, arguments);
         if !local_commands.is_empty() {
             let choices = enumerate(&local_commands, "or");
-            return Some(format!("unknown command {word:?}; did you mean {choices}?").into());
+            return Some(format!("unknown command {name:?}; did you mean {choices}?").into());
         }
 
+        self.other_tool_hint(words, session)
+    }
+
+    /// Refers to the tool that has the command in `words`, or else to an SDK 3 tool that has
+    /// similar commands.
+    fn other_tool_hint(&self, words: &[&str], session: &Session) -> Option<Hint> {
         for tool in [ToolKind::KeyMgmtUtil, ToolKind::CloudhsmMgmtUtil, ToolKind::CloudhsmCli] {
             if let Some(command) = tool.command_in(words) {
                 return Some(self.refer_to(tool, &[command], session));
             }
         }
+
+        let name = words.first()?;
         for tool in [ToolKind::KeyMgmtUtil, ToolKind::CloudhsmMgmtUtil] {
-            let commands = tool.commands_like(word);
+            let commands = tool.commands_like(name);
             if !commands.is_empty() {
                 return Some(self.refer_to(tool, &commands, session));
             }
@@ -79,12 +87,14 @@ impl CommandFinder {
         let resembles_keys =
             arguments.is_empty() && nearest(word, [keys::NAME].into_iter()).is_some();
 
-        let mut commands = self.tool.commands_like(word);
+        // kmu's own command for listing keys comes before the tool's commands.
+        let mut commands = Vec::new();
         if self.has_key_view && (is_list || resembles_keys) {
-            commands.insert(0, keys::NAME.to_owned());
+            commands.push(keys::NAME.to_owned());
         } else if is_list && self.tool == ToolKind::KeyMgmtUtil {
-            commands.insert(0, String::from("$ keys"));
+            commands.push(String::from("$ keys"));
         }
+        commands.extend(self.tool.commands_like(word));
         commands
     }
 
@@ -114,16 +124,19 @@ impl CommandFinder {
         commands: &[String],
         session: &Session,
     ) -> Option<String> {
-        let mut words = vec![String::from("kmu")];
-        words.extend_from_slice(self.cluster_arguments.as_ref()?);
+        let cluster_arguments = self.cluster_arguments.as_ref()?;
+        let can_log_in = commands.iter().all(|command| tool.allows_crypto_user(command));
 
-        if commands.iter().all(|command| tool.allows_crypto_user(command)) {
-            words.push(String::from("--login"));
-            if let Some(user) = other_crypto_user(session) {
-                words.insert(0, format!("{}={}", environment::USER, quoted(user)));
-            }
+        // The result is `[KMU_USER=NAME] kmu CLUSTER_OPTIONS [--login] TOOL`.
+        let mut words = Vec::new();
+        if can_log_in && let Some(user) = other_crypto_user(session) {
+            words.push(format!("{}={}", environment::USER, quoted(user)));
         }
-
+        words.push(String::from("kmu"));
+        words.extend_from_slice(cluster_arguments);
+        if can_log_in {
+            words.push(String::from("--login"));
+        }
         words.extend(tool.arguments().iter().map(|word| (*word).to_owned()));
         Some(words.join(" "))
     }
@@ -143,10 +156,12 @@ fn cluster_arguments(cluster: &Options) -> Option<Vec<String>> {
         return None;
     }
 
-    let mut state = cluster.state.clone();
-    if cluster.is_further {
-        state = Some(cluster.location().ok()?.to_string().into());
-    }
+    let state = if cluster.is_further {
+        // An additional cluster is stored under its ID, so it needs its full location.
+        Some(cluster.location().ok()?.to_string().into())
+    } else {
+        cluster.state.clone()
+    };
     let file = cluster.cluster_file.as_ref().map(|file| file.as_os_str());
     let profile = PROFILES.iter().find(|profile| Some(profile.value) == cluster.profile);
 

@@ -31,8 +31,8 @@ struct Column {
 
 /// Lists as many of the newest `keys` as fit in `window`.
 pub fn lines(keys: &[ShownKey], numbering: Numbering, window: Window) -> Vec<String> {
-    let room = window.rows.saturating_sub(RESERVED_ROWS).max(1);
-    let (older, newest) = keys.split_at(keys.len().saturating_sub(room));
+    let max_keys = window.rows.saturating_sub(RESERVED_ROWS).max(1);
+    let (older, newest) = keys.split_at(keys.len().saturating_sub(max_keys));
 
     let mut table = Table {
         number: Column::new(numbering.title(), newest, |key| numbering.full(key.row.handle)),
@@ -46,6 +46,7 @@ pub fn lines(keys: &[ShownKey], numbering: Numbering, window: Window) -> Vec<Str
         table.shrink_to(window.columns);
     }
 
+    // Line 0 has the titles, and one line per key follows.
     let mut lines: Vec<_> = (0..=newest.len()).map(|index| table.line(index)).collect();
     if !older.is_empty() {
         let footer = format!("… and {} more; type keys LABEL to see an older key", older.len());
@@ -65,18 +66,26 @@ impl Table {
     }
 
     /// Narrows the widest columns until the table fits. A key's number is never shortened.
-    fn shrink_to(&mut self, columns: usize) {
-        while self.width() > columns {
-            let mut widest =
-                if self.label.width > self.notes.width { &mut self.label } else { &mut self.notes };
-            if widest.width <= MIN_TEXT_WIDTH && self.kind.width > widest.width {
-                widest = &mut self.kind;
-            }
-
-            if widest.width == 1 {
+    fn shrink_to(&mut self, max_width: usize) {
+        while self.width() > max_width {
+            let column = self.column_to_narrow();
+            if column.width == 1 {
+                // No column can get any narrower.
                 return;
             }
-            widest.width -= 1;
+            column.width -= 1;
+        }
+    }
+
+    /// The wider of the labels and the notes. Once both are short, `kind` is a candidate too.
+    fn column_to_narrow(&mut self) -> &mut Column {
+        let text_width = self.label.width.max(self.notes.width);
+        if text_width <= MIN_TEXT_WIDTH && self.kind.width > text_width {
+            &mut self.kind
+        } else if self.label.width > self.notes.width {
+            &mut self.label
+        } else {
+            &mut self.notes
         }
     }
 

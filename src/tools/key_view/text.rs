@@ -26,20 +26,25 @@ pub fn cell(text: &str, columns: usize) -> String {
 /// Escapes control characters, and wraps `text` between words. Only a word that is longer than a
 /// line is split.
 pub fn wrap(text: &str, columns: usize) -> Vec<String> {
-    let mut lines = Vec::new();
-    for mut rest in fill(&escape_controls(text), columns, 0).split('\n') {
-        while width(rest) > columns {
-            let line = fitting_prefix(rest, columns);
-            if line.is_empty() {
-                // The window is narrower than one character.
-                break;
-            }
-            lines.push(line.to_owned());
-            rest = &rest[line.len()..];
+    let wrapped = fill(&escape_controls(text), columns, 0);
+    wrapped.split('\n').flat_map(|line| split_to_fit(line, columns)).collect()
+}
+
+/// Cuts `line` into pieces that are at most `columns` wide, without regard to words.
+fn split_to_fit(line: &str, columns: usize) -> Vec<String> {
+    let mut pieces = Vec::new();
+    let mut rest = line;
+    while width(rest) > columns {
+        let piece = fitting_prefix(rest, columns);
+        if piece.is_empty() {
+            // The window is narrower than one character.
+            break;
         }
-        lines.push(rest.to_owned());
+        pieces.push(piece.to_owned());
+        rest = &rest[piece.len()..];
     }
-    lines
+    pieces.push(rest.to_owned());
+    pieces
 }
 
 /// The longest start of `text` that fits in `columns`.
