@@ -116,6 +116,7 @@ impl Client {
         Self::new(config, opened, configure, Library::Aws5)
     }
 
+    /// Connects to the `opened` cluster. `configure` names the tool to suggest in error messages.
     fn new(
         config: &ClusterConfig,
         opened: &Opened,
@@ -124,20 +125,17 @@ impl Client {
     ) -> Result<Self, Error> {
         let policy = Policy::of(emulated);
         let certificate = config.options.certificate.read().map_err(Error::OpenFailed)?;
-        let minimum_nodes = match &config.daemon_file {
-            Some(file) if emulated == Library::Aws3 => {
-                sdk_3_file::minimum_nodes(file, config.options.warn).map_err(Error::OpenFailed)?
-            }
-            _ => 0,
-        };
+        let minimum_nodes = minimum_nodes(config, emulated)?;
 
         let primary = opened.cluster.session()?;
         if !primary.admits(certificate.as_ref()).into_result()? {
             return Err(mutual_tls_error(certificate.as_ref(), policy, configure));
         }
 
-        let is_shared =
+        let is_on_database_server =
             opened.location.as_ref().is_some_and(|location| location.directory().is_none());
+        let max_connections =
+            if is_on_database_server { MAX_SHARED_CONNECTIONS } else { MAX_LOCAL_CONNECTIONS };
         let client = Self {
             cluster_id: config.options.cluster_id.clone(),
             rules: opened.clients,
@@ -154,7 +152,7 @@ impl Client {
             primary: Mutex::new(primary),
             connections: Mutex::default(),
             returned: Condvar::new(),
-            max_connections: if is_shared { MAX_SHARED_CONNECTIONS } else { MAX_LOCAL_CONNECTIONS },
+            max_connections,
         };
         client.configure_session(&mut lock(&client.primary));
         Ok(client)
@@ -259,6 +257,7 @@ impl Client {
             None => self.open_connection()?,
         };
 
+        // This runs on the host program's thread, whose stack may be too small.
         let result = stacker::maybe_grow(NEEDED_STACK, EXTRA_STACK, || work(&mut session));
         permit.release(session);
         result
@@ -399,18 +398,29 @@ fn login_request<'a>(command: &'a str, name: &'a str) -> RequestInfo<'a> {
     RequestInfo { command, operation: Operation::Login, user: Some(name) }
 }
 
+/// The number of HSMs that a new token key must reach, or 0 for no minimum. Only Client SDK 3 has
+/// this setting.
+fn minimum_nodes(config: &ClusterConfig, emulated: Library) -> Result<usize, Error> {
+    match &config.daemon_file {
+        Some(file) if emulated == Library::Aws3 => {
+            sdk_3_file::minimum_nodes(file, config.options.warn).map_err(Error::OpenFailed)
+        }
+        _ => Ok(0),
+    }
+}
+
 /// Explains why the HSMs rejected the client, and how to configure a certificate.
 fn mutual_tls_error(
     certificate: Option<&ClientCertificate>,
     policy: &Policy,
-    configure: &str,
+    configure_tool: &str,
 ) -> Error {
     let cause = match certificate {
         Some(_) => "the client's certificate isn't signed by any of their trust anchors",
         None => "the client has no certificate",
     };
     let how = if policy.has_configure_tool {
-        format!("with {configure} --client-cert-hsm-tls-file and --client-key-hsm-tls-file")
+        format!("with {configure_tool} --client-cert-hsm-tls-file and --client-key-hsm-tls-file")
     } else {
         String::from("in the configuration file")
     };

@@ -62,6 +62,7 @@ impl Frontend {
         let mut cached = self.cached_clusters();
         let process = forks::process();
         let clusters = match cached.take() {
+            // Another process filled the cache, so this is the first call after a fork.
             Some(inherited) if inherited.process != process => inherited.clusters,
             _ => {
                 let options = adjust_options(options_of(library)?);
@@ -125,7 +126,7 @@ impl Frontend {
         options: Options,
     ) -> Result<Vec<ClusterConfig>, ConfigurationError> {
         let name = format!("cloudhsm-{}.cfg", self.name);
-        let Some(file) = file(&name, library) else { return Ok(vec![options.into()]) };
+        let Some(file) = find_config_file(&name, library) else { return Ok(vec![options.into()]) };
         let content = ClientFile::read(&file)?;
 
         let mut logging = content.logging.clone();
@@ -285,7 +286,7 @@ fn installation_root(file: &Path, name: &str) -> Option<PathBuf> {
 
 /// Locates the configuration file: `CLOUDHSM_CONFIG_FILENAME` if it is set, or else the installed
 /// file.
-fn file(name: &str, library: Option<&Path>) -> Option<PathBuf> {
+fn find_config_file(name: &str, library: Option<&Path>) -> Option<PathBuf> {
     match std::env::var_os("CLOUDHSM_CONFIG_FILENAME") {
         Some(path) if !path.is_empty() => Some(PathBuf::from(path)),
         _ => installed_file(name, library?),

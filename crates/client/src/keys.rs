@@ -120,6 +120,7 @@ impl<'a> KeyComponents<'_, 'a> {
             return Err(Error::Forbidden("an RSA key can't be larger than 4096 bits".to_owned()));
         }
 
+        // The primes and CRT values are optional. One prime without the other is ignored.
         let primes = match PRIMES.map(self.get) {
             [Some(p), Some(q)] => vec![p, q],
             _ => Vec::new(),
@@ -135,6 +136,7 @@ impl<'a> KeyComponents<'_, 'a> {
 
     fn ec_public_key(&self) -> Result<PublicKey, Error> {
         let point = self.required(EC_POINT)?;
+        // Despite its name, the attribute may hold a whole DER-encoded key.
         if let Ok(key) = PublicKey::from_der(point)
             && self.allows_encoded_key()
         {

@@ -120,6 +120,7 @@ impl Logger {
     /// Writes to the file that the environment variable names, and warns of the first failure.
     fn write_to_file(&self, file: &Path, text: &str) {
         let line = format!("[{}] {text}\n", std::process::id());
+        // Writes to a pipe don't block, so a full pipe drops the line, without a warning.
         if let Err(error) = append(file, Writers::Owner, &line)
             && !is_pipe(file)
         {
@@ -137,6 +138,7 @@ impl Logger {
         let thread = thread::current().id();
         let line = format!("{} {level:<5} [{process}] {thread:?} [{}] {text}\n", now(), self.name);
 
+        // Write errors are dropped, because they must not fail the call that is being logged.
         match self.destination().configured.get() {
             Some(Logging { log_type: LogType::File, log_file: Some(file), .. }) => {
                 drop(append(file, Writers::LikeDirectory, &line));
@@ -188,17 +190,23 @@ fn append(name: &Path, writers: Writers, line: &str) -> io::Result<()> {
         options.read(true).custom_flags(libc::O_NONBLOCK);
     }
 
-    let file = match options.open(name) {
-        Err(error) if error.kind() == ErrorKind::NotFound => match create(name, writers) {
-            // Another process created it first.
-            Err(error) if error.kind() == ErrorKind::AlreadyExists => options.open(name),
-            created => created,
-        },
-        opened => opened,
-    };
-
+    let mut file = open_or_create(name, &options, writers)?;
     // Use a single write so that lines from different processes don't interleave.
-    file?.write_all(line.as_bytes())
+    file.write_all(line.as_bytes())
+}
+
+/// Opens a log file with `options`, or creates it for `writers` if it is missing.
+fn open_or_create(name: &Path, options: &fs::OpenOptions, writers: Writers) -> io::Result<File> {
+    match options.open(name) {
+        Err(error) if error.kind() == ErrorKind::NotFound => {}
+        result => return result,
+    }
+
+    match create(name, writers) {
+        // Another process created it first.
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => options.open(name),
+        result => result,
+    }
 }
 
 /// Creates a log file and its directory.
@@ -208,6 +216,7 @@ fn create(name: &Path, writers: Writers) -> io::Result<File> {
     fs::create_dir_all(directory)?;
 
     let file = File::options().append(true).create_new(true).open(name)?;
+    // If every user can write to the directory, let them all append to the log too.
     if writers == Writers::LikeDirectory && directory.metadata()?.mode() & WORLD_WRITABLE != 0 {
         file.set_permissions(Permissions::from_mode(0o666))?;
     }

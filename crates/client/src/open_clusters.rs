@@ -34,6 +34,8 @@ struct ClusterIdentity {
 /// Opens a cluster. Several front ends can safely open the same one, as long as they share one
 /// loaded copy of the library.
 pub fn open(options: Options) -> Result<Opened, Error> {
+    // Hold the lock throughout, or a database that another thread is still opening would look like
+    // that of a second copy of the library.
     let mut fault_counts = lock(OPENED.get());
     store::close_inherited().map_err(|error| Error::OpenFailed(error.to_string()))?;
     if !options.ephemeral && is_open_in_another_copy(&options) {
@@ -48,6 +50,7 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     let opened =
         kmu_cluster_setup::open(options).map_err(|error| Error::OpenFailed(error.to_string()))?;
 
+    // If this process has opened the cluster before, its used-up faults must not trigger again.
     let identity = ClusterIdentity {
         location: opened.location.as_ref().map(ToString::to_string),
         created: opened.location.as_ref().and_then(creation_time),

@@ -28,6 +28,7 @@ pub fn call<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, 
         }
     });
 
+    // While this guard lives, `fork` counts the call as running.
     let _work = Work::begin();
     // State stays usable after a panic, because the locks ignore poisoning.
     catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|_| Err(Error::Panicked.into()))
@@ -87,23 +88,29 @@ impl<T: Default + Sync> PerProcess<T> {
     /// instance is never dropped.
     pub fn get(&'static self) -> &'static T {
         let process = forks::process();
-        let current = self.value.load(Ordering::Acquire);
+        let old_pointer = self.value.load(Ordering::Acquire);
         // SAFETY: the pointer is null, or points to a value that was leaked below.
-        if let Some(existing) = unsafe { current.as_ref() }
+        if let Some(existing) = unsafe { old_pointer.as_ref() }
             && existing.process == process
         {
             return &existing.value;
         }
 
-        let new = Box::into_raw(Box::new(ProcessValue { process, value: T::default() }));
-        match self.value.compare_exchange(current, new, Ordering::AcqRel, Ordering::Acquire) {
+        // There is no instance yet, or only the parent's from before a fork.
+        let new_pointer = Box::into_raw(Box::new(ProcessValue { process, value: T::default() }));
+        match self.value.compare_exchange(
+            old_pointer,
+            new_pointer,
+            Ordering::AcqRel,
+            Ordering::Acquire,
+        ) {
             // SAFETY: the value was just leaked.
-            Ok(_) => unsafe { &(*new).value },
-            // SAFETY: another thread stored its pointer first. `new` was never shared, so it can be
-            // freed. `first` is never freed, so it is valid for `'static`.
-            Err(first) => unsafe {
-                drop(Box::from_raw(new));
-                &(*first).value
+            Ok(_) => unsafe { &(*new_pointer).value },
+            // SAFETY: another thread stored its pointer first. `new_pointer` was never shared, so
+            // it can be freed. `winner` is never freed, so it is valid for `'static`.
+            Err(winner) => unsafe {
+                drop(Box::from_raw(new_pointer));
+                &(*winner).value
             },
         }
     }

@@ -10,7 +10,7 @@ use kmu_hsm::{PairKind, Status};
 use crate::client::Client;
 use crate::error::Error;
 use crate::keys::{curve_of, curve_oid};
-use crate::policy::WeakHashes;
+use crate::policy::{Policy, WeakHashes};
 
 /// The number of HSMs that must have a token key before it can be used.
 pub const MIN_HSMS: usize = 2;
@@ -77,6 +77,8 @@ impl Client {
             return any_rsa_pair(modulus_bits, exponent);
         }
 
+        // Some libraries leave the FIPS mode check to the HSM, so that programs get its return
+        // code.
         let client_enforces_fips = self.fips_mode && !self.policy().hsm_rejects_short_rsa;
         let rejects_short_keys = client_enforces_fips || !self.has_short_rsa;
         if !kmu_hsm::rsa_modulus_allowed(rejects_short_keys, modulus_bits) {
@@ -155,17 +157,7 @@ impl Client {
             return Ok(curve);
         }
 
-        let outside_fips = if !policy.has_ed25519 {
-            ""
-        } else if policy.min_curve == 192 {
-            " and, outside FIPS mode, P-192 and Ed25519"
-        } else {
-            " and, outside FIPS mode, Ed25519"
-        };
-        Err(Error::Invalid(format!(
-            "CloudHSM supports P-224, P-256, P-384, P-521, secp256k1{outside_fips}: specify the \
-             curve by its DER-encoded object identifier"
-        )))
+        Err(unsupported_curve_error(policy))
     }
 
     /// Rejects Ed25519 in FIPS mode.
@@ -182,8 +174,10 @@ fn any_rsa_pair(modulus_bits: u32, exponent: &[u8]) -> Result<PairKind, Error> {
     if !(512..=4096).contains(&modulus_bits) || !modulus_bits.is_multiple_of(256) {
         return Err(Error::invalid("the RSA modulus must be 512 to 4096 bits, in steps of 256"));
     }
-    let exponent = public_exponent(exponent, 3)?;
+    let min_weak_exponent = 3;
+    let exponent = public_exponent(exponent, min_weak_exponent)?;
 
+    // `WeakRsa` is for parameters that CloudHSM rejects even outside FIPS mode.
     let fips_mode = false;
     if kmu_hsm::rsa_modulus_allowed(fips_mode, modulus_bits) && exponent >= MIN_EXPONENT {
         Ok(PairKind::Rsa { modulus_bits, exponent })
@@ -214,4 +208,20 @@ fn big_endian_u32(bytes: &[u8]) -> Option<u32> {
 fn longest_hash_within(length: usize) -> Hash {
     let functions = [Hash::Sha512, Hash::Sha384, Hash::Sha256, Hash::Sha224];
     functions.into_iter().find(|hash| hash.length() <= length).unwrap_or(Hash::Sha1)
+}
+
+/// Lists the curves that `policy` allows.
+fn unsupported_curve_error(policy: &Policy) -> Error {
+    let has_p192 = policy.min_curve == 192;
+    let outside_fips = if !policy.has_ed25519 {
+        ""
+    } else if has_p192 {
+        " and, outside FIPS mode, P-192 and Ed25519"
+    } else {
+        " and, outside FIPS mode, Ed25519"
+    };
+    Error::Invalid(format!(
+        "CloudHSM supports P-224, P-256, P-384, P-521, secp256k1{outside_fips}: specify the curve \
+         by its DER-encoded object identifier"
+    ))
 }

@@ -42,6 +42,7 @@ pub fn minimum_nodes(file: &Path, warn: fn(&dyn Display)) -> Result<usize, Strin
     }
 }
 
+/// Finds the setting in the text of the daemon's file. Returns 0 if it isn't set.
 fn minimum_nodes_in(text: &str) -> Result<usize, String> {
     // This is the only setting that kmu uses, so a file without it needn't be valid.
     if !text.contains(MINIMUM_NODES) {
