@@ -35,10 +35,11 @@ impl CertificateFiles {
     /// If a file can't be read, only one of the certificate and the key is configured, or either is
     /// invalid.
     pub fn read(&self) -> Result<Option<ClientCertificate>, String> {
+        // The CA file is read only to check that it can be. The default one may be missing.
         if let Some(file) = self.hsm_ca_file.as_deref()
             && file != PACKAGED_CA_FILE
         {
-            read("hsm_ca_file", file, MAX_TEXT_LENGTH)?;
+            read_configured_file("hsm_ca_file", file, MAX_TEXT_LENGTH)?;
         }
 
         let certificate = read_first_set([
@@ -86,13 +87,18 @@ fn read_first_set(
 ) -> Result<Option<Zeroizing<Vec<u8>>>, String> {
     for (field, path) in fields {
         if let Some(path) = path {
-            return read(field, path, pem::MAX_LENGTH as u64).map(Some);
+            return read_configured_file(field, path, pem::MAX_LENGTH as u64).map(Some);
         }
     }
     Ok(None)
 }
 
-fn read(field: &str, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, String> {
+/// Reads the file that the configuration's `field` names, and converts it to UTF-8.
+fn read_configured_file(
+    field: &str,
+    path: &Path,
+    limit: u64,
+) -> Result<Zeroizing<Vec<u8>>, String> {
     let error = match own::open(path).and_then(|file| read_whole(file, limit)) {
         Ok(content) => return Ok(text::utf8(&content)),
         Err(error) => error,

@@ -255,6 +255,7 @@ impl ClientFile {
 
             let mut cluster_options = cluster.options_under_id(options);
             if !is_stored(&cluster_options)? && !default_is_taken {
+                // Use the default location instead of the one under the cluster's ID.
                 cluster_options.is_further = false;
                 default_is_taken = true;
             }
@@ -272,6 +273,7 @@ impl Cluster {
             key_availability_check: switches.disable_key_availability_check.map(|is_off| !is_off),
             certificate_storage: switches.enable_certificate_storage,
             ecdh_without_kdf: switches.ecdh_without_kdf,
+            // Any value turns this on, because AWS doesn't document the valid ones.
             key_wrap_mapping: switches.aes_key_wrap_mapping.map(|_| true),
             library: defaults.clients.library,
         };

@@ -191,6 +191,8 @@ pub fn parse(text: &str, directory: &Path, options: &Options) -> Result<Descript
     parse_all(text, directory, options).map(|(description, _)| description)
 }
 
+/// Parses a cluster file, and applies it to the profile's defaults. Paths in the file are relative
+/// to `directory`.
 fn parse_all(
     text: &str,
     directory: &Path,
@@ -203,6 +205,7 @@ fn parse_all(
         options.resolve(ProfileChoice { profile: file.profile, firmware: file.dialect });
     if let Some(nodes) = file.node {
         settings.nodes = parse_nodes(nodes)?;
+        // Default to the lowest ID. The list is sorted, and never empty.
         settings.session_node = settings.nodes[0].id;
     }
     if let Some(node) = file.session_node {

@@ -64,9 +64,9 @@ pub fn variable(name: impl AsRef<OsStr>) -> Option<OsString> {
 pub fn dropped_variables(state: Option<&OsStr>) -> Option<&'static Variables> {
     static SAVED: OnceLock<Variables> = OnceLock::new();
     let run = run_directory()?;
-    let is_intact = exported(RUN).is_some() && exported(STATE).is_some();
-    let is_outside = state.is_some_and(|state| Path::new(state) != run.cluster());
-    if is_intact || is_outside {
+    let has_run_variables = exported(RUN).is_some() && exported(STATE).is_some();
+    let selects_other_cluster = state.is_some_and(|state| Path::new(state) != run.cluster());
+    if has_run_variables || selects_other_cluster {
         return None;
     }
 

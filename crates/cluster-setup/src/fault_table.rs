@@ -11,17 +11,19 @@ use crate::options::FindCommand;
 const KEYS: [&str; 10] =
     ["on", "user", "stop", "down", "pass", "always", "node", "code", "delay", "times"];
 
-/// Parses one `[[fault]]` table.
+/// Parses one `[[fault]]` table, by rewriting its entries as the words of a fault line. For
+/// example, `node = 1` and `down = true` become `node 1 down`.
 pub fn read(table: &Table, find_command: FindCommand) -> Result<Fault, String> {
-    let mut on = None;
+    let mut target = None;
     let mut user = None;
     let mut words = String::new();
     for (key, value) in table {
         match (key.as_str(), value) {
-            ("on", Value::String(text)) => on = Some(text),
+            ("on", Value::String(text)) => target = Some(text),
             // The user name may contain spaces, so it can't be appended to `words`, which is later
             // split on whitespace.
             ("user", Value::String(name)) => user = Some(name.clone()),
+            // With whitespace, the value would be read as several keywords.
             ("stop", Value::String(when)) if !when.contains(char::is_whitespace) => {
                 words += &format!(" stop {when}");
             }
@@ -30,6 +32,7 @@ pub fn read(table: &Table, find_command: FindCommand) -> Result<Fault, String> {
             ("node" | "code" | "delay" | "times", Value::Integer(number)) => {
                 words += &format!(" {key} {number}");
             }
+            // The key is known, so its value is invalid.
             (key, _) if KEYS.contains(&key) => {
                 return Err(format!("unexpected {key} = {value}"));
             }
@@ -39,8 +42,9 @@ pub fn read(table: &Table, find_command: FindCommand) -> Result<Fault, String> {
         }
     }
 
-    let on = on.ok_or("`on` is missing")?;
-    Ok(Fault { user, ..fault_words::fault(on, &words, find_command)? })
+    let target = target.ok_or("`on` is missing")?;
+    let fault = fault_words::parse_fault(target, &words, find_command)?;
+    Ok(Fault { user, ..fault })
 }
 
 #[cfg(test)]
@@ -79,7 +83,7 @@ mod tests {
             ("on = 'sign'\nalways = true", "sign", "always"),
             ("on = 'sign'\nalways = false\ntimes = 2", "sign", "times 2"),
         ] {
-            assert_eq!(parse(table), fault_words::fault(on, words, find_command), "{table}");
+            assert_eq!(parse(table), fault_words::parse_fault(on, words, find_command), "{table}");
             assert!(parse(table).is_ok(), "{table}");
         }
     }

@@ -31,6 +31,7 @@ pub fn apply(line: &str, settings: &mut Settings, find_command: FindCommand) -> 
         .map_err(|reason| typography::explain_line(&reason, line))
 }
 
+/// Applies a fault such as `sign: down`, or a state such as `node 1 down`.
 fn apply_trimmed(
     line: &str,
     settings: &mut Settings,
@@ -39,9 +40,11 @@ fn apply_trimmed(
     if line.is_empty() || line.starts_with('#') {
         return Ok(());
     }
-    let Some((on, words)) = line.split_once(':') else { return change_state(line, settings) };
+    let Some((target, keywords)) = line.split_once(':') else {
+        return change_state(line, settings);
+    };
 
-    let fault = fault(on.trim(), words, find_command)?;
+    let fault = parse_fault(target.trim(), keywords, find_command)?;
     if let Some(id) = fault.node
         && !settings.nodes.iter().any(|node| node.id == id)
     {
@@ -57,7 +60,7 @@ fn change_state(line: &str, settings: &mut Settings) -> Result<(), String> {
     match words.next() {
         Some("node") => change_node(&mut words, settings),
         Some("max_keys") => {
-            let max_keys = number("max_keys", &mut words)?;
+            let max_keys = number_after("max_keys", &mut words)?;
             expect_end(words)?;
             settings.max_keys = max_keys;
             Ok(())
@@ -100,14 +103,14 @@ fn change_node<'a>(
     words: &mut impl Iterator<Item = &'a str>,
     settings: &mut Settings,
 ) -> Result<(), String> {
-    let id = number("node", words)?;
+    let id = number_after("node", words)?;
     let mut words = words.peekable();
     if words.peek().is_none() {
         return Err(format!("node {id}: expected a state, such as `down`"));
     }
 
     let Some(node) = settings.nodes.iter_mut().find(|node| node.id == id) else {
-        // A syntax error takes precedence.
+        // Try the words on a scratch node, so that a syntax error is reported first.
         apply_node_states(&mut Node::new(id), words)?;
         return Err(format!("there is no node {id}"));
     };
@@ -131,9 +134,9 @@ fn apply_node_states<'a>(
                 node.up_after = None;
             }
             "read_only" | "writable" => node.read_only = word == "read_only",
-            "down_after" => node.down_after = Some(number(word, &mut words)?),
-            "up_after" => node.up_after = Some(number(word, &mut words)?),
-            "synchronization_delay" => node.synchronization_delay = number(word, &mut words)?,
+            "down_after" => node.down_after = Some(number_after(word, &mut words)?),
+            "up_after" => node.up_after = Some(number_after(word, &mut words)?),
+            "synchronization_delay" => node.synchronization_delay = number_after(word, &mut words)?,
             _ => {
                 return Err(format!(
                     "unknown word {word:?}; expected up, down, read_only, writable, down_after, \
@@ -146,7 +149,7 @@ fn apply_node_states<'a>(
 }
 
 /// Parses the part of a fault line before the colon.
-fn target(word: &str, find_command: FindCommand) -> Result<Target, String> {
+fn parse_target(word: &str, find_command: FindCommand) -> Result<Target, String> {
     if word == "any" {
         return Ok(Target::Any);
     }
@@ -162,6 +165,7 @@ fn target(word: &str, find_command: FindCommand) -> Result<Target, String> {
     {
         return Ok(Target::Command(class));
     }
+    // Only `kmu run` numbers the requests, as the target `request N` requires.
     if Run::current().is_some()
         && let Some(request) = numbered_target(word)
     {
@@ -186,25 +190,19 @@ fn explain_unknown_target(word: &str) -> String {
     format!("unknown command {word:?}; groups of commands are any, {operations}")
 }
 
-/// Parses a fault from its target (`on`, before the colon) and its keywords (`words`, after it).
+/// Parses a fault from `target_name`, before the colon, and `keywords`, after it.
 ///
 /// # Errors
 /// If a word or a value is invalid, or the keywords can't be combined.
-pub(super) fn fault(on: &str, words: &str, find_command: FindCommand) -> Result<Fault, String> {
-    let target = target(on, find_command)?;
-    let mut fault = Fault {
-        target,
-        node: None,
-        user: None,
-        times: None,
-        code: None,
-        delay: 0,
-        down: false,
-        stop: None,
-    };
-    let modifiers = read_keywords(on, words, &mut fault)?;
+pub(super) fn parse_fault(
+    target_name: &str,
+    keywords: &str,
+    find_command: FindCommand,
+) -> Result<Fault, String> {
+    let (mut fault, modifiers) = parse_as_written(target_name, keywords, find_command)?;
     check_combination(&fault, &modifiers)?;
 
+    // By default, a fault triggers once.
     if !modifiers.always && fault.times.is_none() {
         fault.times = Some(1);
     }
@@ -220,19 +218,35 @@ struct Modifiers {
     session_lost: bool,
 }
 
-/// Sets the fields of `fault` from `words`, and returns the remaining keywords.
-fn read_keywords(on: &str, words: &str, fault: &mut Fault) -> Result<Modifiers, String> {
+/// Parses a fault without checking how its keywords combine. Those that have no field in [`Fault`]
+/// are returned as modifiers.
+fn parse_as_written(
+    target_name: &str,
+    keywords: &str,
+    find_command: FindCommand,
+) -> Result<(Fault, Modifiers), String> {
+    let mut fault = Fault {
+        target: parse_target(target_name, find_command)?,
+        node: None,
+        user: None,
+        times: None,
+        code: None,
+        delay: 0,
+        down: false,
+        stop: None,
+    };
     let mut modifiers = Modifiers::default();
-    let mut words = words.split_whitespace();
+
+    let mut words = keywords.split_whitespace();
     while let Some(word) = words.next() {
         match word {
-            "node" => fault.node = Some(number(word, &mut words)?),
-            "user" => fault.user = Some(next(word, &mut words)?.to_owned()),
-            "code" => fault.code = Some(code_for(on, &mut words)?),
-            "delay" => fault.delay = number(word, &mut words)?,
-            "stop" => fault.stop = Some(stop(next(word, &mut words)?)?),
+            "node" => fault.node = Some(number_after(word, &mut words)?),
+            "user" => fault.user = Some(value_after(word, &mut words)?.to_owned()),
+            "code" => fault.code = Some(code_for(target_name, &mut words)?),
+            "delay" => fault.delay = number_after(word, &mut words)?,
+            "stop" => fault.stop = Some(parse_stop(value_after(word, &mut words)?)?),
             "session" if words.next() == Some("lost") => modifiers.session_lost = true,
-            "times" => fault.times = Some(number(word, &mut words)?),
+            "times" => fault.times = Some(number_after(word, &mut words)?),
             "down" => fault.down = true,
             "pass" => modifiers.pass = true,
             "always" => modifiers.always = true,
@@ -244,10 +258,10 @@ fn read_keywords(on: &str, words: &str, fault: &mut Fault) -> Result<Modifiers, 
             }
         }
     }
-    Ok(modifiers)
+    Ok((fault, modifiers))
 }
 
-fn stop(word: &str) -> Result<Stop, String> {
+fn parse_stop(word: &str) -> Result<Stop, String> {
     match word {
         "before" => Ok(Stop::Before),
         "after" => Ok(Stop::After),
@@ -280,25 +294,28 @@ fn check_combination(fault: &Fault, modifiers: &Modifiers) -> Result<(), String>
 /// function, this expects a PKCS#11 error. Otherwise, it expects an HSM return code.
 fn code_for<'a>(on: &str, words: &mut impl Iterator<Item = &'a str>) -> Result<ReturnCode, String> {
     if !cryptoki::is_function(on) {
-        return Ok(ReturnCode(number("code", words)?));
+        return Ok(ReturnCode(number_after("code", words)?));
     }
 
-    let word = next("code", words)?;
+    let word = value_after("code", words)?;
     cryptoki::fault_code(word, parse_number(word))
         .ok_or_else(|| format!("code: expected an error such as CKR_DEVICE_ERROR, found {word:?}"))
 }
 
-fn next<'a>(after: &str, words: &mut impl Iterator<Item = &'a str>) -> Result<&'a str, String> {
+fn value_after<'a>(
+    after: &str,
+    words: &mut impl Iterator<Item = &'a str>,
+) -> Result<&'a str, String> {
     words.next().ok_or_else(|| format!("{after}: expected a value"))
 }
 
 /// Parses the next word as a decimal or `0x` hexadecimal number. `after` is the keyword to show in
 /// errors.
-fn number<'a, N: TryFrom<u64>>(
+fn number_after<'a, N: TryFrom<u64>>(
     after: &str,
     words: &mut impl Iterator<Item = &'a str>,
 ) -> Result<N, String> {
-    let word = next(after, words)?;
+    let word = value_after(after, words)?;
     parse_number(word).ok_or_else(|| format!("{after}: expected a number, found {word:?}"))
 }
 

@@ -9,10 +9,11 @@ use kmu_hsm::store::Location;
 /// Warns about well-known default passwords if the cluster is on a database server, where other
 /// machines can reach it. Also warns if its directory is on a network file system, because SQLite
 /// databases can't safely be shared between machines.
-pub fn warn_of_risks(location: &Location, published: &[&str], warn: fn(&dyn Display)) {
+pub fn warn_of_risks(location: &Location, default_password_users: &[&str], warn: fn(&dyn Display)) {
+    // A cluster without a directory is on a database server.
     let Some(directory) = location.directory() else {
-        if !published.is_empty() {
-            let users = published.join(", ");
+        if !default_password_users.is_empty() {
+            let users = default_password_users.join(", ");
             warn(&format_args!(
                 "the default passwords of {users} are public: change them with cloudhsm_mgmt_util"
             ));

@@ -62,11 +62,7 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     warn_of_misspelled_variables(&options);
     let mut source = SettingsSource::new(options.clone());
     let Description { settings, hsm_type, clients } = source.describe().map_err(Error::Invalid)?;
-    if let Some(file) = &options.faults_file
-        && !file.exists()
-    {
-        (options.warn)(&format_args!("the faults file {} doesn't exist yet", file.display()));
-    }
+    warn_of_missing_faults_file(&options);
 
     let location =
         if options.ephemeral { None } else { Some(options.location().map_err(Error::Invalid)?) };
@@ -90,6 +86,7 @@ pub fn open(options: Options) -> Result<Opened, Error> {
         cluster.keep_audit_log().map_err(StartError::from)?;
     }
     cluster.watch(Box::new(move || source.changed()));
+    // Client options in the cluster file take precedence over the caller's.
     Ok(Opened { cluster, settings, location, clients: clients.or(options.clients) })
 }
 
@@ -101,6 +98,14 @@ fn warn_of_misspelled_variables(options: &Options) {
         for warning in ineffective::misspelled_variable_warnings() {
             (options.warn)(&warning);
         }
+    }
+}
+
+fn warn_of_missing_faults_file(options: &Options) {
+    if let Some(file) = &options.faults_file
+        && !file.exists()
+    {
+        (options.warn)(&format_args!("the faults file {} doesn't exist yet", file.display()));
     }
 }
 
@@ -153,6 +158,7 @@ fn open_store(location: Option<&Location>, options: &Options) -> Result<Store, E
     suggestion::set_cluster(location);
     sudo::work_for_caller();
     if let Some(directory) = local_directory(location) {
+        // Keep commands from opening the database's files as their input or output.
         own::keep(Vec::from_iter(Store::files(&directory)));
     }
 

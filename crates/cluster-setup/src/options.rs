@@ -124,11 +124,9 @@ impl Options {
         let profile = self.profile.or(file.profile).or(self.program).unwrap_or_default();
         let mut settings = profile.settings();
 
-        if let Some(firmware) = self.firmware {
-            settings.firmware = firmware;
-        } else if self.profile.is_none()
-            && let Some(firmware) = file.firmware
-        {
+        // An explicit profile overrides the file's firmware as well as its profile.
+        let file_firmware = if self.profile.is_some() { None } else { file.firmware };
+        if let Some(firmware) = self.firmware.or(file_firmware) {
             settings.firmware = firmware;
         }
         settings
@@ -225,7 +223,7 @@ fn virtual_clock_variable() -> Result<Option<bool>, String> {
 fn lock_timeout_variable() -> Result<Option<Duration>, String> {
     let Some(text) = variable(environment::LOCK_TIMEOUT) else { return Ok(None) };
 
-    // SQLite's busy timeout is a signed 32-bit integer.
+    // The number must fit SQLite's signed 32-bit busy timeout, and must not be negative.
     if let Ok(number) = text.to_string_lossy().parse::<i32>()
         && let Ok(milliseconds) = u64::try_from(number)
     {

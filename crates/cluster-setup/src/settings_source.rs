@@ -106,7 +106,8 @@ impl SettingsSource {
         }
     }
 
-    /// Reads the cluster file. Without one, returns the profile's defaults.
+    /// Reads the cluster file, and updates `self.extras` from it. A file that can be read only
+    /// once, such as a pipe, is cached. Without a file, returns the profile's defaults.
     fn read_cluster_file(&mut self) -> Result<Description, String> {
         let Some(file) = &self.options.cluster_file else {
             let settings = self.options.resolve(ProfileChoice::default());
@@ -116,13 +117,13 @@ impl SettingsSource {
             return Ok(cached.clone());
         }
 
-        let needs_cache = !is_readable_again(file);
+        let is_readable_only_once = !is_readable_again(file);
         self.warn_if_named_pipe(file);
         let (description, extras) = cluster_file::read_all(file, &self.options)
             .map_err(|error| format!("cluster file {}: {error}", file.display()))?;
         self.extras = extras;
 
-        if needs_cache {
+        if is_readable_only_once {
             // Only the first read needs the users, so don't keep their passwords in memory.
             let mut cached = description.clone();
             cached.settings.users.clear();

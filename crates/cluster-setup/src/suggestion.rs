@@ -79,12 +79,14 @@ pub fn reset_command(location: &str) -> String {
         return format!("{} cluster reset", kmu_at(location));
     }
 
-    let state = match default_location() {
-        // A database's URL is displayed without its password, so take it from the variable.
-        Some(url) if url.directory().is_none() && url.to_string() == location => {
-            format!("\"${{{STATE}:?}}\"")
-        }
-        _ => quoted_path(location),
+    let is_url_from_variable = default_location()
+        .is_some_and(|default| default.directory().is_none() && default.to_string() == location);
+    let state = if is_url_from_variable {
+        // A database's URL is displayed without its password, so take it from the variable. The
+        // shell rejects `"${KMU_STATE:?}"` if the variable is unset.
+        format!("\"${{{STATE}:?}}\"")
+    } else {
+        quoted_path(location)
     };
     format!("kmu --state {state} cluster reset")
 }

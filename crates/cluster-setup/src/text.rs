@@ -105,6 +105,8 @@ impl<R: Read> Utf8<R> {
     /// Detects a byte-order mark. Reads no more than necessary, because the writer may have sent a
     /// short line and be waiting for a response.
     fn find_encoding(&mut self) -> io::Result<Encoding> {
+        // Read one byte at a time into `ready`. Unless the bytes are a mark, they stay there as
+        // text.
         loop {
             let (encoding, mark) = Encoding::detect(&self.ready);
             if !mark.is_empty() {
@@ -164,6 +166,7 @@ impl<R: Read> Utf8<R> {
         };
         self.encoding = Some(encoding);
 
+        // UTF-8 passes straight through, while UTF-16 is decoded into `ready` first.
         if self.ready.is_empty() {
             match encoding {
                 Encoding::Utf8 | Encoding::Utf8WithMark => return self.source.read(target),
@@ -199,13 +202,14 @@ impl<R: Read> Utf8<R> {
     fn peek_past_carriage_returns(&mut self) -> io::Result<Option<u8>> {
         let mut peeked = Vec::new();
         let next = loop {
-            let mut byte = [0];
-            if self.decode(&mut byte)? == 0 {
+            let mut buffer = [0];
+            if self.decode(&mut buffer)? == 0 {
                 break None;
             }
-            peeked.push(byte[0]);
-            if byte[0] != b'\r' {
-                break Some(byte[0]);
+            let [byte] = buffer;
+            peeked.push(byte);
+            if byte != b'\r' {
+                break Some(byte);
             }
         };
 
@@ -251,8 +255,9 @@ pub fn utf8(bytes: &[u8]) -> Zeroizing<Vec<u8>> {
 /// # Errors
 /// If the input isn't valid text. The message gives the first invalid line.
 pub fn text(bytes: &[u8]) -> io::Result<Zeroizing<String>> {
-    let mut bytes = utf8(bytes);
-    let error = match String::from_utf8(std::mem::take(&mut *bytes)) {
+    let mut decoded = utf8(bytes);
+    // Move the buffer instead of copying it, because it may hold secrets. Both outcomes wipe it.
+    let error = match String::from_utf8(std::mem::take(&mut *decoded)) {
         Ok(text) => return Ok(Zeroizing::new(text)),
         Err(error) => error,
     };

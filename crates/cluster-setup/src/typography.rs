@@ -22,10 +22,20 @@ pub fn is_invisible(character: char) -> bool {
     is_space || matches!(character, '\u{200b}' | '\u{2060}' | '\u{feff}')
 }
 
-/// The name of a typographic character, and its ASCII equivalent.
-fn identify(character: char) -> Option<(&'static str, &'static str)> {
-    Some(match character {
-        _ if character.is_ascii() => return None,
+/// A typographic character that stands in for plain text.
+struct Lookalike {
+    name: &'static str,
+    /// The ASCII equivalent.
+    plain: &'static str,
+}
+
+/// Describes `character` if it is typographic. Specific ranges precede the classes that have them.
+fn identify(character: char) -> Option<Lookalike> {
+    if character.is_ascii() {
+        return None;
+    }
+
+    let (name, plain) = match character {
         '\u{a0}' | '\u{2007}' | '\u{202f}' => ("a non-breaking space", " "),
         _ if character.is_whitespace() => ("a typographic space", " "),
         _ if is_invisible(character) => ("an invisible character", ""),
@@ -33,7 +43,8 @@ fn identify(character: char) -> Option<(&'static str, &'static str)> {
         _ if is_quote(character) => ("a curly quote", "\""),
         _ if is_dash(character) => ("a typographic dash", "-"),
         _ => return None,
-    })
+    };
+    Some(Lookalike { name, plain })
 }
 
 /// Replaces typographic characters with their ASCII equivalents.
@@ -42,7 +53,7 @@ pub fn as_typed(text: &str) -> String {
     let mut typed = String::with_capacity(text.len());
     for character in text.chars() {
         match identify(character) {
-            Some((_, plain)) => typed.push_str(plain),
+            Some(lookalike) => typed.push_str(lookalike.plain),
             None => typed.push(character),
         }
     }
@@ -55,7 +66,7 @@ pub fn as_typed(text: &str) -> String {
 #[must_use]
 pub fn in_line(line: &str) -> Option<String> {
     let character = line.chars().find(|character| identify(*character).is_some())?;
-    let (name, plain) = identify(character)?;
+    let Lookalike { name, plain } = identify(character)?;
 
     let advice = match plain {
         "" => String::from("delete it"),

@@ -17,6 +17,7 @@ pub fn problem(content: &[u8], wanted: KeyKind) -> Problem {
 
     let text = utf8(content);
     if let Some(format) = Format::of_text(&text) {
+        // The key is of the right kind but wasn't found, so its PEM markers must be at fault.
         if format == wanted_format {
             return Problem::new(format!("the first or last line of its {kind} key is damaged"));
         }
@@ -103,6 +104,7 @@ impl Format {
             return Some(if is_legacy { Self::LegacyPkcs12 } else { Self::Pkcs12 });
         }
 
+        // Certificates and requests both begin with a nested sequence: the part that is signed.
         let signed_fields = skip_sequence_header(fields)?;
         if signed_fields.starts_with(REQUEST_VERSION) {
             Some(Self::CertificateRequest)

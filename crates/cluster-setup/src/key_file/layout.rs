@@ -36,8 +36,10 @@ const EMBEDDED: &str = "its PEM block is inside other text, such as JSON or a va
 pub fn problem(content: &[u8], wanted: KeyKind) -> Option<Problem> {
     let text = Zeroizing::new(String::from_utf8_lossy(&utf8(content)).into_owned());
 
+    // A key copied from a JSON string has `\n` for its line breaks, and may still be in quotes.
     let has_escapes = text.contains(r"-----\n") || text.contains(r"-----\r\n");
-    if has_escapes && text.trim_start().trim_start_matches('"').starts_with(BEGIN) {
+    let starts_with_key = text.trim_start().trim_start_matches('"').starts_with(BEGIN);
+    if has_escapes && starts_with_key {
         return Some(ESCAPED.problem(content, wanted));
     }
     if text.lines().any(is_indented_begin_line) {
@@ -54,6 +56,7 @@ pub fn problem(content: &[u8], wanted: KeyKind) -> Option<Problem> {
 impl Layout {
     /// Describes this layout, with its command if that would yield a usable key.
     fn problem(&self, content: &[u8], wanted: KeyKind) -> Problem {
+        // Simulate the command. Content that isn't UTF-8 counts as empty, so it yields no key.
         let repaired = (self.repair)(std::str::from_utf8(content).unwrap_or_default());
         let pem_text = utf8(repaired.as_bytes());
         let is_usable = match wanted {

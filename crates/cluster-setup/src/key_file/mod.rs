@@ -85,11 +85,13 @@ fn explain(error: Error, file: &Path, content: &[u8], wanted: KeyKind) -> Unusab
         return Unusable { explanation, ..error.into() };
     }
 
-    let key_problem = key_problem(error, &text, wanted);
-    let refines_error = key_problem.is_some();
-    let problem = key_problem.unwrap_or_else(|| file_problem(error, content, wanted));
+    // Blame the key if the file has a well-formed one, and otherwise the file.
+    let problem_in_key = key_problem(error, &text, wanted);
+    let refines_error = problem_in_key.is_some();
+    let problem = problem_in_key.unwrap_or_else(|| file_problem(error, content, wanted));
     let command = problem.conversion.and_then(|conversion| conversion.command(file, content));
 
+    // Point out characters such as typographic dashes, unless the file is binary.
     let valid_text = std::str::from_utf8(&text).unwrap_or_default();
     let mut explanation = typography::explain(&problem.description, valid_text);
     if command.is_some() {

@@ -284,21 +284,27 @@ impl Run {
         let _ = self.append(Event::Ended(tool.to_owned(), CallResult::Rejected));
     }
 
+    /// Writes `event` to the journal as a line of JSON, tagged with this process and thread.
     pub(super) fn append(&self, event: Event) -> io::Result<()> {
-        match &event {
-            Event::Command(_, arguments) => {
-                IS_IN_CALL.set(true);
-                HAS_SECRET.set(arguments.contains(&Argument::Secret));
-            }
-            Event::Sent(_) | Event::Injected(_) | Event::Refused(_) => IS_IN_CALL.set(true),
-            Event::Ended(..) => IS_IN_CALL.set(false),
-            _ => {}
-        }
+        track_current_call(&event);
 
-        let thread: Thread = (std::process::id(), THREAD.with(|thread| *thread));
+        let thread: Thread = (std::process::id(), THREAD.with(|number| *number));
         let mut line = serde_json::to_vec(&(thread, event))?;
         line.push(b'\n');
         // A single write in append mode isn't interleaved with those of other processes.
         File::options().append(true).open(self.journal_file())?.write_all(&line)
+    }
+}
+
+/// Tracks whether this thread is in a call, and whether that call's input may have a password.
+fn track_current_call(event: &Event) {
+    match event {
+        Event::Command(_, arguments) => {
+            IS_IN_CALL.set(true);
+            HAS_SECRET.set(arguments.contains(&Argument::Secret));
+        }
+        Event::Sent(_) | Event::Injected(_) | Event::Refused(_) => IS_IN_CALL.set(true),
+        Event::Ended(..) => IS_IN_CALL.set(false),
+        _ => {}
     }
 }

@@ -29,7 +29,7 @@ const NUMBERED: &str = "request ";
 
 thread_local! {
     /// The number of this thread's latest request.
-    static LATEST: Cell<u64> = const { Cell::new(0) };
+    static LATEST_REQUEST: Cell<u64> = const { Cell::new(0) };
 }
 
 /// A handle to a run's shared state.
@@ -246,38 +246,47 @@ impl State {
         self.now
     }
 
-    /// Triggers the first fault that matches request `number` and isn't used up.
+    /// Triggers the first fault that matches request `number` and isn't used up, and returns its
+    /// index in `faults`.
     fn trigger(&mut self, request: &Request<'_>, number: u64, faults: &[Fault]) -> Option<usize> {
         // In an outage, every later request counts as the one that began it.
-        let target = match self.conditions.outage {
+        let effective_number = match self.conditions.outage {
             Some(start) => start.min(number),
             None => number,
         };
-        let numbered_name = format!("{NUMBERED}{target}");
 
         for (index, key) in fault_keys(faults).enumerate() {
             let fault = &faults[index];
-            let is_numbered =
-                matches!(fault.target, Target::Command(name) if name == numbered_name);
-            let is_match = if is_numbered {
-                request.matches(&Fault { target: Target::Any, ..fault.clone() })
-            } else {
-                request.matches(fault)
-            };
             let count = self.counts.get(&key).copied().unwrap_or(0);
             let is_used_up = fault.times.is_some_and(|times| count >= times);
-            if !is_match || is_used_up {
+            if !applies_to(fault, request, effective_number) || is_used_up {
                 continue;
             }
 
             self.counts.insert(key, count.saturating_add(1));
-            if is_numbered && target == number {
+            // List the requests that `request N` faults hit, but only the first of an outage.
+            if number == effective_number && targets_number(fault, number) {
                 self.numbered.push(number);
             }
             return Some(index);
         }
         None
     }
+}
+
+/// Whether `fault` applies to `request`, which has the given `number`.
+fn applies_to(fault: &Fault, request: &Request<'_>, number: u64) -> bool {
+    if targets_number(fault, number) {
+        // The target matches, so check only the fault's other conditions.
+        request.matches(&Fault { target: Target::Any, ..fault.clone() })
+    } else {
+        request.matches(fault)
+    }
+}
+
+/// Whether the fault's target is `request N`, with `number` as N.
+fn targets_number(fault: &Fault, number: u64) -> bool {
+    matches!(fault.target, Target::Command(name) if name == format!("{NUMBERED}{number}"))
 }
 
 /// Identifies each fault across processes, by its settings and the number of equal faults before
@@ -319,39 +328,43 @@ impl Coordinator for Member {
         Ok(now)
     }
 
+    /// Counts and journals a request. Returns the index of the fault that it triggers, if any.
     fn admit(&self, request: &Request<'_>, faults: &[Fault]) -> io::Result<Option<usize>> {
         let lock = self.run.lock()?;
         let mut state = lock.read()?;
-        let is_numbered = request.is_new && request.is_counted();
-        if is_numbered {
+
+        // A request without a number of its own shares that of this thread's latest one.
+        let gets_own_number = request.is_new && request.is_counted();
+        if gets_own_number {
             state.requests += 1;
-            LATEST.set(state.requests);
+            LATEST_REQUEST.set(state.requests);
         }
+        let number = LATEST_REQUEST.get();
+
         state.last_request = state.read_clock();
-        let index = state.trigger(request, LATEST.get(), faults);
+        let fault_index = state.trigger(request, number, faults);
         lock.write(&state)?;
 
-        if is_numbered {
-            self.run.append(Event::Sent(sent_request(request, state.requests)))?;
+        // Now that the state is saved, journal what happened.
+        if gets_own_number {
+            self.run.append(Event::Sent(sent_request(request, number)))?;
         }
-        if let Some(index) = index
-            && has_action(&faults[index])
-        {
+        if fault_index.is_some_and(|index| has_action(&faults[index])) {
             self.run.append(Event::Injected(request.info.command.to_owned()))?;
         }
-        Ok(index)
+        Ok(fault_index)
     }
 
     fn note_creation(&self, key: Handle, label: &str) {
         journal::note(|| Event::Created {
             handle: key.0,
-            request: LATEST.get(),
+            request: LATEST_REQUEST.get(),
             label: label.to_owned(),
         });
     }
 
     fn note_deletion(&self, key: Handle) {
-        journal::note(|| Event::Deleted { handle: key.0, request: LATEST.get() });
+        journal::note(|| Event::Deleted { handle: key.0, request: LATEST_REQUEST.get() });
     }
 
     fn note_export(&self, key: Handle) {
