@@ -10,12 +10,12 @@ use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};
 
 /// Builds the text and JSON summary of a cluster from its store and settings.
 pub fn describe(
-    state: &Store,
+    store: &Store,
     location: &Location,
     settings: &Settings,
 ) -> Result<ActionOutput, Error> {
-    state.check()?;
-    let view = state.read();
+    store.check()?;
+    let view = store.read();
     let users = view.users()?;
     let tokens = view.tokens()?.len();
     let counts = view.keys_by_class()?;

@@ -19,7 +19,7 @@ use kmu_hsm::store::{KeyFilter, Store};
 /// Lists the keys. `login` is the `--login` flag; without it, kmu logs in only if `KMU_USER` is
 /// set.
 pub fn list(
-    state: &Store,
+    store: &Store,
     options: Options,
     login: bool,
     layout: Layout,
@@ -35,14 +35,15 @@ pub fn list(
         environment_login::log_in(&mut session, presentation).map_err(Error::Refused)?;
     }
 
-    let view = state.read();
+    let view = store.read();
     let users = view.users()?.into_iter().map(|user| (user.id, user.name));
     let mut table = KeyTable::new(layout, users.collect());
     for handle in view.find_keys(&KeyFilter::default())? {
         // Skip a key that another process has deleted since `find_keys` returned.
         let Some(row) = view.key(handle)? else { continue };
+        // Without a login, the table shows only the unencrypted attributes in `row`.
         let key = match session.user() {
-            Some(_) => opened_key(&mut session, Handle(handle))?,
+            Some(_) => decrypted_key(&mut session, Handle(handle))?,
             None => None,
         };
         table.add(&row.index, key.as_ref());
@@ -53,7 +54,7 @@ pub fn list(
 
 /// Decrypts a key. Returns `None` if the user can't access it or it is damaged, so that the table
 /// shows only its unencrypted attributes.
-fn opened_key(session: &mut Session, handle: Handle) -> Result<Option<Key>, Error> {
+fn decrypted_key(session: &mut Session, handle: Handle) -> Result<Option<Key>, Error> {
     let status = match session.begin_without_fault().describe_key(handle).into_result() {
         Ok(key) => return Ok(Some(key)),
         Err(status) => status,

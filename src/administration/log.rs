@@ -20,47 +20,53 @@ const INTERVAL: Duration = Duration::from_millis(200);
 /// Prints the audit events of one HSM, or of all HSMs. If `follows` is set, keeps printing new
 /// events until standard output is closed.
 pub fn print(
-    state: &Store,
+    store: &Store,
     options: &Options,
     hsm: Option<NodeId>,
     follows: bool,
     format: Format,
 ) -> Result<(), Error> {
-    if !is_kept(state)? && !keeps_audit_log(options).map_err(Error::Refused)? {
+    // Either the stored cluster or the cluster file can turn the log on.
+    let has_log = is_kept(store)? || keeps_audit_log(options).map_err(Error::Refused)?;
+    if !has_log {
         return Err(Error::NoLog);
     }
     let settings = read_settings(options).map_err(Error::Refused)?;
     let original_database = database_identity(options);
 
-    let output = io::stdout();
     let mut reader = Reader::default();
-    loop {
-        let mut page = EventPage { output: BufWriter::new(output.lock()), format, hsm, events: 0 };
-        page.add_unread(&mut reader, state)?;
-
-        // Reject an `--hsm` ID that isn't in the settings, unless it has events (it may be a
-        // removed HSM) or may still get some (`--follow`).
-        if let Some(id) = hsm {
-            let is_configured = settings.nodes.iter().any(|node| node.id == id);
-            let may_have_events = page.events > 0 || follows;
-            if !is_configured && !may_have_events {
-                return Err(Error::UnknownHsm(id));
-            }
-        }
-
-        page.end(follows)?;
-        if !follows {
-            return Ok(());
-        }
-
-        std::thread::sleep(INTERVAL);
-        if is_closed(&output) {
-            return Err(io::Error::from(io::ErrorKind::BrokenPipe).into());
-        }
-        if database_identity(options) != original_database {
-            return Err(Error::Refused(String::from("the cluster was deleted")));
+    if follows {
+        loop {
+            let mut page = EventPage::on_stdout(format, hsm);
+            page.add_unread(&mut reader, store)?;
+            page.end_unless_empty()?;
+            wait_for_events(options, original_database)?;
         }
     }
+
+    let mut page = EventPage::on_stdout(format, hsm);
+    page.add_unread(&mut reader, store)?;
+
+    // An HSM that isn't in the settings is valid if it has events: it may have been removed.
+    if let Some(id) = hsm
+        && page.events == 0
+        && !settings.nodes.iter().any(|node| node.id == id)
+    {
+        return Err(Error::UnknownHsm(id));
+    }
+    Ok(page.end()?)
+}
+
+/// Sleeps between two reads of the log. Fails if the output is closed or the cluster was deleted.
+fn wait_for_events(options: &Options, original_database: Option<(u64, u64)>) -> Result<(), Error> {
+    std::thread::sleep(INTERVAL);
+    if is_closed(&io::stdout()) {
+        return Err(io::Error::from(io::ErrorKind::BrokenPipe).into());
+    }
+    if database_identity(options) != original_database {
+        return Err(Error::Refused(String::from("the cluster was deleted")));
+    }
+    Ok(())
 }
 
 /// Returns the file system identity of the database file, or `None` if there is no such file. The
@@ -82,18 +88,22 @@ fn is_closed(output: &io::Stdout) -> bool {
 }
 
 /// Writes one batch of events. In JSON, a batch is a single `{"events": […]}` object.
-struct EventPage<W> {
-    output: W,
+struct EventPage {
+    output: BufWriter<io::StdoutLock<'static>>,
     format: Format,
     hsm: Option<NodeId>,
     events: u64,
 }
 
-impl<W: Write> EventPage<W> {
+impl EventPage {
+    fn on_stdout(format: Format, hsm: Option<NodeId>) -> Self {
+        Self { output: BufWriter::new(io::stdout().lock()), format, hsm, events: 0 }
+    }
+
     /// Writes the events that `reader` hasn't returned yet.
-    fn add_unread(&mut self, reader: &mut Reader, state: &Store) -> Result<(), Error> {
+    fn add_unread(&mut self, reader: &mut Reader, store: &Store) -> Result<(), Error> {
         loop {
-            let events = reader.read(state)?;
+            let events = reader.read(store)?;
             if events.is_empty() {
                 return Ok(());
             }
@@ -139,20 +149,25 @@ impl<W: Write> EventPage<W> {
             "eventId": format!("{:020}{:020}", event.time, event.sequence),
         });
 
+        // The first event opens the list, and `end` closes it.
         let before = if self.events == 0 { "{\"events\":[" } else { "," };
         write!(self.output, "{before}{}", escape_json(&object.to_string()))
     }
 
     /// Finishes the batch and flushes the output. In JSON, an empty batch is printed as an empty
-    /// `events` list, except with `--follow`, where it prints nothing.
-    fn end(mut self, follows: bool) -> io::Result<()> {
+    /// `events` list.
+    fn end(mut self) -> io::Result<()> {
         if self.format == Format::Json {
             if self.events > 0 {
                 writeln!(self.output, "],\"searchedLogStreams\":[]}}")?;
-            } else if !follows {
+            } else {
                 writeln!(self.output, "{{\"events\":[],\"searchedLogStreams\":[]}}")?;
             }
         }
         self.output.flush()
+    }
+
+    fn end_unless_empty(self) -> io::Result<()> {
+        if self.events == 0 { Ok(()) } else { self.end() }
     }
 }

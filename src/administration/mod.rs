@@ -114,17 +114,17 @@ pub fn run(
     let output = match action {
         ClusterAction::Init { factory } => init(&options, *factory)?.into(),
         ClusterAction::Show => {
-            let state = open(location, lock_timeout)?;
+            let store = open(location, lock_timeout)?;
             let settings = read_settings(&options).map_err(Error::Refused)?;
-            describe::describe(&state, location, &settings)?
+            describe::describe(&store, location, &settings)?
         }
         ClusterAction::Keys { verbose } => {
             let layout = if *verbose { Layout::Full } else { Layout::Brief };
             keys::list(&open(location, lock_timeout)?, options, login, layout)?
         }
         ClusterAction::Log { hsm, follow } => {
-            let state = open(location, lock_timeout)?;
-            log::print(&state, &options, *hsm, *follow, format)?;
+            let store = open(location, lock_timeout)?;
+            log::print(&store, &options, *hsm, *follow, format)?;
             return Ok(None);
         }
         ClusterAction::Reset { yes } => reset::reset(location, lock_timeout, *yes)?.into(),
@@ -148,10 +148,10 @@ pub fn warn_if_used(options: &Options) -> bool {
     // Don't report a failure to open the cluster here. The recorded session reports it when it uses
     // the cluster.
     let Ok(location) = options.location() else { return false };
-    let Ok(state) = open(&location, options.lock_timeout) else { return false };
+    let Ok(store) = open(&location, options.lock_timeout) else { return false };
 
     if let Ok(settings) = read_settings(options)
-        && let Some(signs) = signs_of_use(&state, &settings)
+        && let Some(signs) = signs_of_use(&store, &settings)
     {
         warn(&format_args!(
             "this cluster has {signs}, but a replay starts from a new cluster, so its output may \
@@ -162,8 +162,8 @@ pub fn warn_if_used(options: &Options) -> bool {
 }
 
 /// Describes what a cluster has that a new one wouldn't. Ignores anything that can't be read.
-fn signs_of_use(state: &Store, settings: &Settings) -> Option<&'static str> {
-    let view = state.read();
+fn signs_of_use(store: &Store, settings: &Settings) -> Option<&'static str> {
+    let view = store.read();
     let key_counts = view.keys_by_class().unwrap_or_default();
     if key_counts.iter().any(|(_, count)| *count > 0) {
         return Some("keys");
@@ -197,23 +197,24 @@ pub(crate) fn init(options: &Options, factory: bool) -> Result<String, Error> {
         warn(&SEED_WARNING);
     }
 
-    let state = location.open(options.lock_timeout)?;
-    initialize(state, location, &settings, hsm_type, options.seed)
+    let store = location.open(options.lock_timeout)?;
+    initialize(store, location, &settings, hsm_type, options.seed)
 }
 
+/// Sets up a cluster in an empty `store`, and returns the message to print.
 fn initialize(
-    mut state: Store,
+    mut store: Store,
     location: &Location,
     settings: &Settings,
     hsm_type: Option<HsmType>,
     seed: Option<u64>,
 ) -> Result<String, Error> {
-    if !state.is_new() {
+    if !store.is_new() {
         return Err(Error::Exists(location.to_string()));
     }
 
-    let (_, is_creator) = kmu_hsm::set_up(settings, &mut state, seed)?;
-    state.sync()?;
+    let (_, is_creator) = kmu_hsm::set_up(settings, &mut store, seed)?;
+    store.sync()?;
     if !is_creator {
         // Another process created the cluster first.
         return Err(Error::Exists(location.to_string()));
@@ -224,7 +225,7 @@ fn initialize(
         // Don't pass the seed: opening with one increments the cluster's run counter, which would
         // change the keys that later seeded runs generate.
         let reachable = Settings { users: Vec::new(), ..Settings::default() };
-        let cluster = Cluster::open(reachable, state, Clock::System, None)?;
+        let cluster = Cluster::open(reachable, store, Clock::System, None)?;
         cluster.set_hsm_type(hsm_type)?;
         cluster.session()?.sync()?;
     }
@@ -244,8 +245,8 @@ fn open(location: &Location, lock_timeout: Duration) -> Result<Store, Error> {
     if !location.exists(lock_timeout)? {
         return Err(missing());
     }
-    let state = location.open(lock_timeout)?;
-    if state.is_new() { Err(missing()) } else { Ok(state) }
+    let store = location.open(lock_timeout)?;
+    if store.is_new() { Err(missing()) } else { Ok(store) }
 }
 
 pub(crate) fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<String, Error> {
@@ -279,8 +280,8 @@ pub(crate) fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<S
 }
 
 /// Resets a user's failed login count. This needs write access to the store, but no password.
-fn unlock(mut state: Store, name: &str) -> Result<String, Error> {
-    let change = state.change()?;
+fn unlock(mut store: Store, name: &str) -> Result<String, Error> {
+    let change = store.change()?;
     let users = change.read().users()?;
     let Some(user) = users.iter().find(|user| user.name.eq_ignore_ascii_case(name)) else {
         return Err(Error::UnknownUser(name.to_owned()));
@@ -288,7 +289,7 @@ fn unlock(mut state: Store, name: &str) -> Result<String, Error> {
 
     change.set_login_failures(user.id, 0)?;
     change.commit()?;
-    state.sync()?;
+    store.sync()?;
     Ok(format!("{name} can log in again\n"))
 }
 
