@@ -49,10 +49,10 @@ fn commit_of_environment() -> Option<String> {
 
 /// Returns the current commit, if this is a Git checkout and `git` is installed.
 fn commit_of_git() -> Option<String> {
-    let home = env::var("CARGO_MANIFEST_DIR").ok()?;
+    let package_root = env::var("CARGO_MANIFEST_DIR").ok()?;
     // Ignore an unrelated repository that merely contains this package.
-    let top = git(&["rev-parse", "--show-toplevel"])?;
-    if fs::canonicalize(top).ok()? != fs::canonicalize(home).ok()? {
+    let repository_root = git(&["rev-parse", "--show-toplevel"])?;
+    if fs::canonicalize(repository_root).ok()? != fs::canonicalize(package_root).ok()? {
         return None;
     }
 

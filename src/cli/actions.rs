@@ -22,6 +22,7 @@ use kmu_cluster_setup::read_settings;
 
 /// Makes the checks that clap can't. If one fails, reports it and returns how kmu exits.
 pub fn check_options(cli: &Cli) -> io::Result<Option<Exit>> {
+    // Replace an old JUnit report first, so that it can't outlive a failed check.
     if let Some(TopCommand::Replay { options, .. }) = &cli.command
         && let Err(error) = options.reserve_report()
     {
@@ -54,7 +55,12 @@ pub fn tool(cli: &Cli) -> io::Result<Exit> {
     }
 
     if let Some(TopCommand::Record { file, force, .. }) = &cli.command {
-        let is_new_cluster = cli.ephemeral || !administration::warn_if_used(&start.cluster);
+        let is_new_cluster = if cli.ephemeral {
+            true
+        } else {
+            let cluster_exists = administration::warn_if_used(&start.cluster);
+            !cluster_exists
+        };
         let header = replay::header(&cli.session, &mut start.cluster, is_new_cluster);
         start.recording = Some(RecordingTarget { file: file.clone(), force: *force, header });
     }
@@ -77,6 +83,7 @@ pub fn cluster(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
     }
 
     match administration::run(action, cli.cluster(), cli.login, cli.output) {
+        // The action has printed its own output.
         Ok(None) => Ok(Exit::Succeeded),
         Ok(Some(output)) => succeed(&match cli.output {
             Format::Json => json::cluster_action_line(action.name(), &output.text, output.result),

@@ -37,6 +37,7 @@ impl Cli {
             cli = cli.with_trailing_options(&arguments).with_shorthands_expanded(&arguments);
         }
 
+        // `kmu azcloudhsm_util` implies the Azure profile, unless another one was chosen.
         if cli.words().first().is_some_and(|word| word == mode::AZURE_NAME) {
             cli.session.profile.get_or_insert(Profile::Azure);
         }
@@ -56,8 +57,9 @@ impl Cli {
             return self;
         }
 
-        let program = &arguments[..1];
-        let before_mode = &arguments[1..arguments.len() - self.mode.len()];
+        // `self.mode` holds the end of the command line: the mode and every word after it.
+        let mode_start = arguments.len() - self.mode.len();
+        let (program, before_mode) = arguments[..mode_start].split_at(1);
         exit_if_invalid(program, &options);
         Self::parse_or_exit(&[program, &options, before_mode, &others].concat())
     }
@@ -87,12 +89,13 @@ impl Cli {
         // An option that a subcommand such as `record` doesn't know may be one of kmu's. After
         // `run` or `sweep`, though, it may belong to the user's program.
         let subcommand = subcommand_name(arguments).unwrap_or_default();
-        if error.kind() != ErrorKind::UnknownArgument
-            || TAKES_PROGRAM.contains(&subcommand.as_str())
-        {
+        let may_be_kmu_option = error.kind() == ErrorKind::UnknownArgument
+            && !TAKES_PROGRAM.contains(&subcommand.as_str());
+        if !may_be_kmu_option {
             exit_with_usage(error, arguments, &subcommand);
         }
 
+        // Try again with kmu's options moved to the front.
         let (program, rest) = arguments.split_at(1);
         let Split { options, others } = own_options::split(rest, UnknownOptions::Stay);
         let reordered = [program, &options, &others].concat();
@@ -106,6 +109,7 @@ impl Cli {
         let command = || Self::command().mut_args(without_empty_variable);
         let mut matches = command().try_get_matches_from(arguments)?;
 
+        // Which variables apply depends on `--state`, so they take a second parse.
         let state = matches.get_one::<OsString>("state").map(OsString::as_os_str);
         if let Some(dropped) = environment::dropped_variables(state) {
             let with_defaults = command().mut_args(|option| {
@@ -169,6 +173,7 @@ fn exit_with_usage(mut error: clap::Error, arguments: &[OsString], subcommand: &
 
     let is_usage_error = error.use_stderr();
     if is_usage_error {
+        // `kmu run` passes on its program's status, so it has a distinct one for its own errors.
         if subcommand == "run" {
             exit_with_status(&error, run::Error::STATUS.into());
         }
@@ -191,6 +196,7 @@ fn without_unused_options(kmu: Command) -> Command {
             _ => &[],
         };
         let unused = globals.iter().filter(|option| !used.contains(&option.get_id().as_str()));
+        // A subcommand's own, hidden copy of an option takes the place of the global one.
         subcommand.args(unused.map(|option| option.clone().hide(true)))
     })
 }

@@ -28,6 +28,12 @@ impl Cli {
             return Some(error);
         }
 
+        self.missing_faults_file_error()
+    }
+
+    /// Returns an error if the `--faults` file is missing, and either its name looks like a fault
+    /// or `--strict` is on. Otherwise, the file may still be created later.
+    fn missing_faults_file_error(&self) -> Option<String> {
         let file = self.session.faults.as_ref()?;
         if file.exists() {
             return None;
@@ -49,32 +55,37 @@ impl Cli {
             return None;
         }
 
-        if self.persona() == Persona::RealTool {
-            let alternative = match self.mode() {
-                RunMode::CloudhsmCli(_) => Some("set CLOUDHSM_ROLE and CLOUDHSM_PIN"),
-                RunMode::CloudhsmMgmtUtil(..) => Some("use loginHSM"),
-                _ => None,
-            };
-            if let Some(alternative) = alternative {
-                return Some(format!(
-                    "--login doesn't apply under this tool's name; {alternative}"
-                ));
-            }
+        if self.persona() == Persona::RealTool
+            && let Some(alternative) = self.login_alternative()
+        {
+            return Some(format!("--login doesn't apply under this tool's name; {alternative}"));
         }
 
-        let advice = match &self.command {
-            None | Some(TopCommand::Record { .. }) => return None,
-            Some(TopCommand::Cluster { action: ClusterAction::Keys { .. } }) => return None,
+        let error = "--login applies only to the three tools and kmu cluster keys";
+        match &self.command {
+            None | Some(TopCommand::Record { .. }) => None,
+            Some(TopCommand::Cluster { action: ClusterAction::Keys { .. } }) => None,
             // `run_option_error` covers these.
-            Some(TopCommand::Run(_) | TopCommand::Sweep(_)) => return None,
-            Some(TopCommand::Replay { .. }) => "; a recording contains its own login",
-            Some(_) => "",
-        };
-        Some(format!("--login applies only to the three tools and kmu cluster keys{advice}"))
+            Some(TopCommand::Run(_) | TopCommand::Sweep(_)) => None,
+            Some(TopCommand::Replay { .. }) => {
+                Some(format!("{error}; a recording contains its own login"))
+            }
+            Some(_) => Some(error.to_owned()),
+        }
+    }
+
+    /// How to log in to a tool that rejects `--login` under its real name.
+    fn login_alternative(&self) -> Option<&'static str> {
+        match self.mode() {
+            RunMode::CloudhsmCli(_) => Some("set CLOUDHSM_ROLE and CLOUDHSM_PIN"),
+            RunMode::CloudhsmMgmtUtil(..) => Some("use loginHSM"),
+            _ => None,
+        }
     }
 
     /// Returns an error if `kmu run` or `kmu sweep` was given an option that can't apply to it.
     pub(super) fn run_option_error(&self) -> Option<String> {
+        // `self.state` defaults to the variable, so only a different value must be from `--state`.
         let has_state_option = self.state != environment::variable(environment::STATE);
         let has_seed = self.session.seed.is_some();
 
@@ -131,6 +142,7 @@ fn nearest_first_argument<'c>(word: &str, kmu: &'c clap::Command) -> Option<&'c 
         return Some(name);
     }
 
+    // Leave out `exit` and `help`, which `nearest_name` also suggests.
     nearest_name(word).filter(|name| find_command(name).is_some())
 }
 

@@ -15,13 +15,15 @@ use crate::tools::key_mgmt_util::commands::COMMANDS;
 /// Writes the manual page kmu(1) in roff, for `man`.
 pub fn page(sink: &mut dyn Write) -> io::Result<()> {
     let mut text = Vec::new();
-    let mut command = Cli::command();
-    command.build();
+    // Building the definition completes the usage lines of its subcommands.
+    let mut kmu = Cli::command();
+    kmu.build();
 
     // The manual page also lists the options that are hidden from `-h`.
-    let explained = Cli::command().mut_args(|option| option.hide_short_help(false));
-    let explained = explained.long_about(env!("CARGO_PKG_DESCRIPTION"));
-    let man = Man::new(explained).section("1");
+    let with_all_options = Cli::command()
+        .mut_args(|option| option.hide_short_help(false))
+        .long_about(env!("CARGO_PKG_DESCRIPTION"));
+    let man = Man::new(with_all_options).section("1");
 
     man.render_title(&mut text)?;
     man.render_name_section(&mut text)?;
@@ -30,8 +32,8 @@ pub fn page(sink: &mut dyn Write) -> io::Result<()> {
     table("EXAMPLES", &help::EXAMPLES).to_writer(&mut text)?;
     man.render_options_section(&mut text)?;
     table("MODES", &help::MODES).to_writer(&mut text)?;
-    subcommands(&command).to_writer(&mut text)?;
-    commands().to_writer(&mut text)?;
+    subcommands_section(&kmu).to_writer(&mut text)?;
+    tool_commands_section().to_writer(&mut text)?;
     table("ENVIRONMENT", &help::VARIABLES).to_writer(&mut text)?;
     table("EXIT STATUS", &STATUSES).to_writer(&mut text)?;
     man.render_version_section(&mut text)?;
@@ -39,7 +41,7 @@ pub fn page(sink: &mut dyn Write) -> io::Result<()> {
 }
 
 /// Renders the SUBCOMMANDS section, including nested subcommands.
-fn subcommands(command: &clap::Command) -> Roff {
+fn subcommands_section(command: &clap::Command) -> Roff {
     let mut roff = Roff::new();
     roff.control("SH", ["SUBCOMMANDS"]);
     for subcommand in command.get_subcommands() {
@@ -84,7 +86,7 @@ fn add_option(roff: &mut Roff, option: &clap::Arg) {
     roff.text([bold(format!("--{name}")), roman(format!("{value}: {help}"))]);
 }
 
-fn commands() -> Roff {
+fn tool_commands_section() -> Roff {
     let mut roff = Roff::new();
     roff.control("SH", ["KEY_MGMT_UTIL COMMANDS"]);
     let names: Vec<_> = COMMANDS.iter().map(|command| command.names.join(", ")).collect();
@@ -153,30 +155,31 @@ pub fn completions(shell: Shell, sink: &mut dyn Write) -> io::Result<()> {
 /// Returns the clap definition used for shell completion. Modes such as `singlecmd` are really
 /// positional arguments, so they are added as subcommands for the shell to suggest.
 fn with_modes(kmu: clap::Command) -> clap::Command {
-    let commands = COMMANDS
-        .iter()
-        .map(|command| clap::Command::new(command.name()).about(command.summary.join(" ")));
-    let file = clap::Arg::new("file").value_hint(clap::ValueHint::FilePath);
-
     // Build a new command without kmu's positional arguments, because they would stop zsh from
     // suggesting the subcommands.
     let options = kmu
         .get_arguments()
         .filter(|argument| !argument.is_positional())
         .filter(|option| !matches!(option.get_action(), clap::ArgAction::Version));
-    let command = clap::Command::new("kmu").args(options).subcommands(kmu.get_subcommands());
-    command
-        .subcommand(
-            clap::Command::new("singlecmd")
-                .about("Run one command")
-                .disable_help_subcommand(true)
-                .subcommands(commands),
-        )
-        .subcommand(
-            clap::Command::new("scriptfile").about("Run the commands in a file").arg(file.clone()),
-        )
-        .subcommand(
-            clap::Command::new("cloudhsm_mgmt_util").about("Manage users at a prompt").arg(file),
-        )
-        .subcommand(CommandLine::command().about("Run the Client SDK 5 tool"))
+    clap::Command::new("kmu")
+        .args(options)
+        .subcommands(kmu.get_subcommands())
+        .subcommands(modes_as_subcommands())
+}
+
+fn modes_as_subcommands() -> Vec<clap::Command> {
+    let tool_commands = COMMANDS
+        .iter()
+        .map(|command| clap::Command::new(command.name()).about(command.summary.join(" ")));
+    let file = clap::Arg::new("file").value_hint(clap::ValueHint::FilePath);
+
+    vec![
+        clap::Command::new("singlecmd")
+            .about("Run one command")
+            .disable_help_subcommand(true)
+            .subcommands(tool_commands),
+        clap::Command::new("scriptfile").about("Run the commands in a file").arg(file.clone()),
+        clap::Command::new("cloudhsm_mgmt_util").about("Manage users at a prompt").arg(file),
+        CommandLine::command().about("Run the Client SDK 5 tool"),
+    ]
 }

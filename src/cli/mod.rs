@@ -265,7 +265,7 @@ impl Cli {
     }
 
     fn presentation(&self) -> Presentation {
-        let mut preferences = Preferences {
+        let preferences = Preferences {
             format: self.output,
             persona: self.persona(),
             echo: if self.echo { Echo::Verbatim } else { Echo::Off },
@@ -274,18 +274,27 @@ impl Cli {
             real_terminal_mode: TerminalMode::Canonical,
         };
 
-        if let RunMode::CloudhsmCli(_) = self.mode() {
-            let echoes = self.echo && self.persona() == Persona::Kmu && !preferences.wants_json;
-            if echoes {
-                preferences.echo = Echo::Masked;
-            }
-            // `cloudhsm-cli` always prints its results as JSON. Here, the format decides whether
-            // there are prompts as well.
-            let has_prompts = echoes || shell::is_interactive();
-            preferences.format = if has_prompts { Format::Text } else { Format::Json };
-            preferences.real_terminal_mode = TerminalMode::Raw;
+        Presentation::for_process(match self.mode() {
+            RunMode::CloudhsmCli(_) => self.adjust_for_cloudhsm_cli(preferences),
+            _ => preferences,
+        })
+    }
+
+    /// `cloudhsm-cli` always prints its results as JSON, so its format only decides whether there
+    /// are prompts as well: `Text` has them, and `Json` doesn't.
+    fn adjust_for_cloudhsm_cli(&self, mut preferences: Preferences) -> Preferences {
+        let echoes_commands =
+            self.echo && self.persona() == Persona::Kmu && !preferences.wants_json;
+        if echoes_commands {
+            preferences.echo = Echo::Masked;
+            preferences.format = Format::Text;
+        } else if shell::is_interactive() {
+            preferences.format = Format::Text;
+        } else {
+            preferences.format = Format::Json;
         }
-        Presentation::for_process(preferences)
+        preferences.real_terminal_mode = TerminalMode::Raw;
+        preferences
     }
 
     fn persona(&self) -> Persona {

@@ -27,24 +27,24 @@ pub enum UnknownOptions {
 /// option, as in `findKey -l --strict`.
 pub fn split(words: &[OsString], unknown: UnknownOptions) -> Split {
     let mut split = Split::default();
-    let mut command = None;
+    // The latest `key_mgmt_util` command among the words, which defines the flags after it.
+    let mut current_command = None;
     let mut rest = words.iter().cloned().peekable();
 
     while let Some(word) = rest.peek() {
         let word = word.to_string_lossy().into_owned();
-        if let Some(length) = option_length(&word, unknown) {
-            split.options.extend(rest.by_ref().take(length));
+        if let Some(word_count) = option_word_count(&word, unknown) {
+            split.options.extend(rest.by_ref().take(word_count));
             continue;
         }
 
-        if let Some(next_command) = commands::find(&word) {
-            command = Some(next_command);
+        if let Some(command) = commands::find(&word) {
+            current_command = Some(command);
         }
-        let length = match command.and_then(|command| command.flag(&word)) {
-            Some(flag) if !flag.declaration().placeholder.is_empty() => 2,
-            _ => 1,
-        };
-        split.others.extend(rest.by_ref().take(length));
+        let flag = current_command.and_then(|command| command.flag(&word));
+        let takes_value = flag.is_some_and(|flag| !flag.declaration().placeholder.is_empty());
+        let word_count = if takes_value { 2 } else { 1 };
+        split.others.extend(rest.by_ref().take(word_count));
     }
     split
 }
@@ -55,17 +55,18 @@ pub fn split_leading(words: &[OsString]) -> Split {
     let mut end = 0;
     while let Some(word) = words.get(end).and_then(|word| word.to_str())
         && word != "--version"
-        && let Some(length) = option_length(word, UnknownOptions::Stay)
+        && let Some(word_count) = option_word_count(word, UnknownOptions::Stay)
     {
-        end += length;
+        end += word_count;
     }
 
+    // `end` is past the last word if the final option lacks its value.
     let (options, others) = words.split_at(end.min(words.len()));
     Split { options: options.to_vec(), others: others.to_vec() }
 }
 
 /// If `word` is one of kmu's options, returns how many words it takes up together with its value.
-fn option_length(word: &str, unknown: UnknownOptions) -> Option<usize> {
+fn option_word_count(word: &str, unknown: UnknownOptions) -> Option<usize> {
     // `findKey --help` shows the help for `findKey`, not for kmu.
     if word == "--" || word == "--help" {
         return None;

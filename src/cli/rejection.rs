@@ -18,26 +18,34 @@ use kmu_cluster_setup::{Options, Profile, environment};
 /// kmu's own, and `words` are the other arguments.
 pub fn note(program: &OsStr, options: &[OsString], words: &[OsString]) {
     let Some(run) = cluster(options).run() else { return };
-    let (name, words) = match words.split_first() {
+    // The tool is named by the first word, as in `kmu cloudhsm-cli`, or else by the program.
+    let (name, arguments) = match words.split_first() {
         Some((first, rest)) if is_tool(first) => (first.as_os_str(), rest),
         _ => (program, words),
     };
-    let words: Vec<_> = words.iter().map(|word| Word::new(word.to_string_lossy().into())).collect();
+    let arguments: Vec<_> =
+        arguments.iter().map(|word| Word::new(word.to_string_lossy().into())).collect();
 
-    let is_help = words.first().is_some_and(|word| word.as_str() == "help" || asks_for_help(word));
-    let is_for_kmu = !is_tool(name) && words.iter().any(|word| is_subcommand(word));
-    if is_help || is_for_kmu {
+    if !is_tool_command(name, &arguments) {
         return;
     }
 
-    let name = Path::new(name).file_stem().unwrap_or_default();
-    if name == cloudhsm_cli::NAME {
-        run.note_rejection(cloudhsm_cli::NAME, cloudhsm_cli::journal::arguments(&words));
-    } else if mode::mgmt_util_wording(name).is_some() {
-        run.note_rejection(cloudhsm_mgmt_util::NAME, mgmt_util_arguments(&words));
+    let tool_name = Path::new(name).file_stem().unwrap_or_default();
+    if tool_name == cloudhsm_cli::NAME {
+        run.note_rejection(cloudhsm_cli::NAME, cloudhsm_cli::journal::arguments(&arguments));
+    } else if mode::mgmt_util_wording(tool_name).is_some() {
+        run.note_rejection(cloudhsm_mgmt_util::NAME, mgmt_util_arguments(&arguments));
     } else {
-        run.note_rejection(key_mgmt_util::NAME, key_mgmt_util_arguments(&words));
+        run.note_rejection(key_mgmt_util::NAME, key_mgmt_util_arguments(&arguments));
     }
+}
+
+/// Whether the arguments of the program `name` neither ask for help nor name a kmu subcommand.
+fn is_tool_command(name: &OsStr, arguments: &[Word]) -> bool {
+    let is_help =
+        arguments.first().is_some_and(|word| word.as_str() == "help" || asks_for_help(word));
+    let is_for_kmu = !is_tool(name) && arguments.iter().any(|word| is_subcommand(word));
+    !is_help && !is_for_kmu
 }
 
 fn is_subcommand(word: &str) -> bool {
@@ -82,6 +90,11 @@ fn mgmt_util_arguments(words: &[Word]) -> Vec<Argument> {
 
 /// Masks the words up to the first known command, except for a mode, and the rest as usual.
 fn key_mgmt_util_arguments(words: &[Word]) -> Vec<Argument> {
+    if words.is_empty() {
+        // Show an empty command line like an unknown command.
+        return tool::journal_arguments(words, secrets::secrecy(words));
+    }
+
     let start = words.iter().position(|word| key_mgmt_util::commands::find(word).is_some());
     let (leading, command) = words.split_at(start.unwrap_or(words.len()));
 
@@ -90,10 +103,10 @@ fn key_mgmt_util_arguments(words: &[Word]) -> Vec<Argument> {
         let is_mode = MODES.contains(&word.as_str());
         shown.push(if is_mode { Argument::Text(word.to_string()) } else { Argument::Secret });
     }
+    // One mask stands for a whole run of masked words.
     shown.dedup();
 
-    // An empty command line is shown as an unknown command is.
-    if !command.is_empty() || words.is_empty() {
+    if !command.is_empty() {
         shown.extend(tool::journal_arguments(command, secrets::secrecy(command)));
     }
     shown
