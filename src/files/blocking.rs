@@ -19,6 +19,7 @@ impl<S: AsFd> Blocking<S> {
         loop {
             match operation(&mut self.0) {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+                    // Wait for the stream, but try again after `TICK` even if it isn't ready.
                     is_ready(self.0.as_fd(), direction, TICK)?;
                 }
                 result => return result,

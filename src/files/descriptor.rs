@@ -24,6 +24,7 @@ const MAX_LINKS: usize = 40;
 pub fn named_by(path: &Path) -> Option<RawFd> {
     let mut path = path.to_owned();
     for _ in 0..MAX_LINKS {
+        // A trailing slash asks for a directory, and `file_name` would ignore it.
         if path.as_os_str().as_encoded_bytes().ends_with(b"/") {
             return None;
         }
@@ -51,6 +52,7 @@ fn named_by_entry(parent: &Path, name: &OsStr) -> Option<RawFd> {
         }
     }
 
+    // Otherwise, look for a number in a directory such as `/dev/fd`.
     let descriptor = name.to_str()?.parse().ok()?;
     let lists_descriptors = DIRECTORIES.iter().any(|path| is_same(parent, Path::new(path)));
     if lists_descriptors { Some(descriptor) } else { None }

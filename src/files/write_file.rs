@@ -80,6 +80,7 @@ impl NewFile {
         // there.
         let existing = path.metadata().ok();
         if let Some(existing) = &existing {
+            // A pipe or a device can't be replaced, so write to it directly.
             if !existing.is_file() {
                 check_owner(path)?;
                 return File::options().write(true).open(path).map(Self::Stream);
@@ -116,6 +117,7 @@ impl NewFile {
             }
         };
 
+        // Keep the replaced file's permissions, unless the new content is secret.
         if readers == Readers::Unrestricted
             && let Some(existing) = existing
         {
@@ -136,12 +138,14 @@ impl NewFile {
     fn write_to_target(&mut self, content: &[u8]) -> io::Result<()> {
         match self {
             Self::Replacement { temporary, buffer, .. } => {
+                // Keep a copy, in case `commit` has to overwrite the target in place.
                 buffer.extend_from_slice(content);
                 temporary.file().write_all(content)?;
                 // Sync before reporting success, so that the file survives a crash.
                 temporary.file().sync_all()
             }
             Self::InPlace { buffer, .. } => {
+                // The target stays untouched until `commit`.
                 buffer.extend_from_slice(content);
                 Ok(())
             }
@@ -290,14 +294,14 @@ fn open_inherited(number: RawFd, path: &Path, readers: Readers) -> io::Result<Fi
     };
 
     let is_regular = file.metadata()?.is_file();
-    if is_regular && readers == Readers::Unrestricted {
-        return Ok(file);
-    }
+    let stores_secret = is_regular && readers == Readers::Owner;
+    let needs_trusted_owner = stores_secret || !is_regular;
 
-    if path.exists() {
+    // A path such as `/dev/stdout` is accepted even on a system where it doesn't exist.
+    if needs_trusted_owner && path.exists() {
         check_owner(path)?;
     }
-    if is_regular {
+    if stores_secret {
         make_private(&file)?;
     }
     Ok(file)
