@@ -32,8 +32,10 @@ impl CurrentLine {
         }
     }
 
+    /// Why `--strict` treats the line as failed, if that is known.
     fn failure_reason(&self, outcome: LineOutcome) -> Option<String> {
         if outcome.is_success() {
+            // A successful command can still miss a requirement such as `-min_srv`.
             return self.unmet.clone();
         }
         if let LineOutcome::Ran(code) = outcome {

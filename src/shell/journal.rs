@@ -48,6 +48,8 @@ pub fn arguments(
     arguments
 }
 
+/// Converts one word for the journal. A `replacement` marks it as a file name or as data, after a
+/// prefix such as `--path=`.
 fn argument(word: &str, secrecy: Secrecy, replacement: Option<&Replaced>) -> Argument {
     if secrecy == Secrecy::Secret {
         return Argument::Secret;
@@ -61,6 +63,7 @@ fn argument(word: &str, secrecy: Secrecy, replacement: Option<&Replaced>) -> Arg
         };
     }
 
+    // An unexpected word that is neither a file name nor data may be a misplaced password.
     if secrecy == Secrecy::Suspect { Argument::Secret } else { Argument::Text(word.to_owned()) }
 }
 

@@ -68,6 +68,7 @@ pub(super) fn completer(tool: &dyn Tool, presentation: Presentation) -> Complete
     Box::new(move |words| next_word(words, &tool_completer, &labels))
 }
 
+/// Extends the tool's completion with the `keys` command, which takes one of `labels`.
 fn next_word(words: &[Word], tool_completer: &Completer, labels: &[String]) -> NextWord {
     let typed: Vec<_> = words.iter().map(|word| word.as_str()).collect();
     match typed[..] {

@@ -223,6 +223,7 @@ impl Shell {
         self.print_text(&self.tool.greeting());
         self.print_text(&self.tool.introduction());
 
+        // Record a command that has already run without output, such as the login of `--login`.
         if let Some(SilentCommand { line, output }) = self.silent_command.take() {
             self.console.record_command(&line, &*self.tool)?;
             self.console.record_output(&output);
@@ -239,25 +240,19 @@ impl Shell {
     pub fn run_lines(&mut self) -> io::Result<Ended> {
         self.begin()?;
 
-        let mut failed = false;
+        let mut any_line_failed = false;
         loop {
             StandardOutput::count_line()?;
-            if !self.console.has_waiting_input() {
-                self.tool.sync()?;
-                self.console.record_idle()?;
-            }
+            self.save_if_idle()?;
 
             let line = self.read_line()?;
             let Some(outcome) = self.run_line(line)? else {
-                journal::forgive(self.tool.name(), Difference::NoExit);
-                // The input has ended. Finish the recording now, so that it omits the farewell.
-                self.console.finish_recording(&*self.tool)?;
-                self.console.print(&self.tool.farewell());
+                self.end_without_exit()?;
                 break;
             };
 
-            failed |= self.console.line.has_failed(outcome);
-            if self.options.strict && failed && !self.console.is_terminal() {
+            any_line_failed |= self.console.line.has_failed(outcome);
+            if self.options.strict && any_line_failed && !self.console.is_terminal() {
                 self.warn_of_stop(outcome);
                 self.console.abandon_recording(&*self.tool)?;
                 break;
@@ -269,7 +264,25 @@ impl Shell {
         }
 
         self.console.finish_recording(&*self.tool)?;
-        self.finish(failed)
+        self.finish(any_line_failed)
+    }
+
+    /// Saves the cluster and the recording if the shell is about to wait for input.
+    fn save_if_idle(&mut self) -> io::Result<()> {
+        if self.console.has_waiting_input() {
+            return Ok(());
+        }
+        self.tool.sync()?;
+        self.console.record_idle()
+    }
+
+    /// Ends a session whose input ran out before an `exit` command.
+    fn end_without_exit(&mut self) -> io::Result<()> {
+        journal::forgive(self.tool.name(), Difference::NoExit);
+        // Finish the recording now, so that it omits the farewell.
+        self.console.finish_recording(&*self.tool)?;
+        self.console.print(&self.tool.farewell());
+        Ok(())
     }
 
     /// Runs a line. Returns `None` at the end of the input. An empty line succeeds without output.
@@ -291,6 +304,7 @@ impl Shell {
     }
 
     fn run_text(&mut self, line: &str) -> io::Result<LineOutcome> {
+        // kmu answers `keys` itself, and keeps it out of the recording.
         if let Some(command) = KeysCommand::parse(line, &*self.tool, self.options.presentation) {
             command.run(&mut *self.tool);
             return Ok(LineOutcome::Nothing);
@@ -336,17 +350,11 @@ impl Shell {
             self.console.warn(&remark);
         }
         if self.options.strict {
+            // Only the failure message of `--strict` needs the command's name.
             self.console.line.command = self.tool.command_name(words);
         }
 
-        let name = self.tool.name();
-        journal::begin(name, || self.tool.journaled(words));
-        if has_quotes {
-            journal::forgive(name, Difference::Quotes);
-        }
-        let outcome = self.tool.run(words, &mut self.console);
-        journal::end(name, outcome, self.console.line.unmet.is_some());
-
+        let outcome = self.run_journaled(words, has_quotes);
         if outcome == LineOutcome::Refused
             && let Some(hint) = inspect::program_hint(words)
         {
@@ -356,6 +364,20 @@ impl Shell {
         self.console.interrupts().end_wait();
         self.console.take_write_error()?;
         Ok(outcome)
+    }
+
+    /// Passes a command to the tool, and notes its start and its result in the journal.
+    fn run_journaled(&mut self, words: &[Word], has_quotes: bool) -> LineOutcome {
+        let tool_name = self.tool.name();
+        journal::begin(tool_name, || self.tool.journaled(words));
+        if has_quotes {
+            journal::forgive(tool_name, Difference::Quotes);
+        }
+
+        let outcome = self.tool.run(words, &mut self.console);
+        let missed_requirement = self.console.line.unmet.is_some();
+        journal::end(tool_name, outcome, missed_requirement);
+        outcome
     }
 
     /// Syncs changes to disk and returns how the session ended. With `--strict`, the result is

@@ -17,19 +17,20 @@ pub fn without_prompt(line: Word, tool: &dyn Tool, presentation: Presentation) -
     }
 }
 
+/// Returns the text after the tool's prompt, or `None` if `line` doesn't start with the prompt.
 fn strip_pasted_prompt<'l>(line: &'l str, tool: &dyn Tool) -> Option<&'l str> {
     let line = line.trim_start_matches([' ', '\t']);
-    let after_prompt = tool.after_prompt();
-    if let Some(typed) = after_prompt(line) {
-        return Some(typed);
+    let strip_exact_prompt = tool.after_prompt();
+    if let Some(command) = strip_exact_prompt(line) {
+        return Some(command);
     }
 
     // Also match the prompt with different spacing around `>`, which varies between guides.
-    let (name, typed) = line.split_once('>')?;
+    let (name, command) = line.split_once('>')?;
     if !is_prompt_name(name.trim_end_matches(' '), tool) {
         return None;
     }
-    Some(typed.trim_start_matches([' ', '\t']))
+    Some(command.trim_start_matches([' ', '\t']))
 }
 
 /// Whether `name` is the part of one of the tool's prompts before the `>`.

@@ -131,11 +131,13 @@ struct Streams {
 }
 
 impl Streams {
+    /// Chooses how commands are read, depending on which standard streams are terminals.
     fn input(self, preferences: Preferences) -> Input {
         let wants_editor = preferences.persona == Persona::Kmu || preferences.editing.is_some();
         if self.input != Stream::Terminal {
             Input::Script
         } else if self.output != Stream::Terminal {
+            // The user is typing, but the output is redirected.
             Input::Keyboard
         } else if wants_editor && self.can_redraw {
             Input::Editor(preferences.editing)
@@ -152,10 +154,12 @@ impl Streams {
         }
     }
 
+    /// Chooses what kmu adds on standard error.
     fn verbosity(self, persona: Persona) -> Verbosity {
         if self.errors != Stream::Terminal {
             return Verbosity::Warnings;
         }
+        // A program such as `expect` may be parsing the terminal's output as the real tool's.
         if persona == Persona::RealTool {
             return Verbosity::Silent;
         }
@@ -167,6 +171,7 @@ impl Streams {
             // Show warnings but no spinner, because the program reading the pipe may write to the
             // same terminal and garble it.
             Stream::Pipe => Verbosity::Warnings,
+            // A script's output is going to a file, so show how far the script has come.
             Stream::File if self.input != Stream::Terminal => Verbosity::LineCount,
             Stream::File | Stream::Terminal => Verbosity::Spinner,
         }
@@ -223,6 +228,7 @@ impl Presentation {
             preferences.real_terminal_mode
         };
         let echo = match preferences.echo {
+            // Show piped commands after their prompts if someone is watching the output.
             Echo::Off if is_kmu && streams.output == Stream::Terminal => Echo::Masked,
             echo => echo,
         };

@@ -20,13 +20,7 @@ impl Shell {
         self.print_text(&self.tool.greeting());
         let mut input = match own::open(file) {
             Ok(script) => BufReader::new(Utf8::new(script)),
-            Err(error) => {
-                self.note_unreadable_script(file);
-                self.print_notice(Notice::ScriptMissing(file));
-                self.console.warn(&format!("{}: {error}", file.display()));
-                self.console.take_write_error()?;
-                return Ok(self.options.refused());
-            }
+            Err(error) => return self.refuse_script(file, &error),
         };
 
         let mut failed = false;
@@ -52,6 +46,15 @@ impl Shell {
         self.finish(failed)
     }
 
+    /// Reports that the script `file` can't be opened.
+    fn refuse_script(&mut self, file: &Path, error: &io::Error) -> io::Result<Ended> {
+        self.note_unreadable_script(file);
+        self.print_notice(Notice::ScriptMissing(file));
+        self.console.warn(&format!("{}: {error}", file.display()));
+        self.console.take_write_error()?;
+        Ok(self.options.refused())
+    }
+
     /// Reads the next line of the script `file`, and reports an unusual encoding or line ending.
     fn read_script_line(
         &mut self,
@@ -59,7 +62,7 @@ impl Shell {
         file: &Path,
     ) -> io::Result<Line> {
         let (line, has_lone_return) = match line::read(input) {
-            Ok(result) => result,
+            Ok(received) => received,
             Err(error) => {
                 self.note_unreadable_script(file);
                 return Err(io::Error::new(error.kind(), format!("{}: {error}", file.display())));
@@ -88,6 +91,7 @@ impl Shell {
         if text.is_empty() {
             return Ok(LineOutcome::Nothing);
         }
+        // A `#` in the first column always starts a comment. An indented one needs `--strict`.
         if text.starts_with('#') || self.is_comment(&text) {
             self.print_unrecorded_notice(Notice::ScriptComment(&text));
             self.console.take_write_error()?;
@@ -102,7 +106,7 @@ impl Shell {
             journal::forgive_convenience(self.tool.name(), presentation, Difference::ShellWord);
         }
         self.print_unrecorded_notice(Notice::ScriptLine(&text));
-        Ok(self.run_line(Line::Text(text))?.unwrap_or(LineOutcome::Nothing))
+        self.run_text(&text)
     }
 
     /// Runs the rest of a `shell` line with `sh -c` if `--allow-shell` was given.

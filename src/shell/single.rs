@@ -20,29 +20,38 @@ impl Shell {
         }
 
         let (login, command) = words.split_at(self.tool.login_length(words));
-        let mut is_login_refused = false;
-        if !login.is_empty() {
-            match self.run_words(login)? {
-                LineOutcome::Ran(code) if !code.is_success() => return Ok(Ended::LoginFailed),
-                LineOutcome::Refused if self.options.strict => return Ok(Ended::CommandFailed),
-                LineOutcome::Refused => {
-                    // As in the real client, the command after an invalid login still runs.
-                    self.console.warn(&format!(
-                        "the {} arguments are invalid, so the command runs without a login",
-                        login[0].as_str()
-                    ));
-                    is_login_refused = true;
-                }
-                _ => {}
+        let login_outcome =
+            if login.is_empty() { LineOutcome::Nothing } else { self.run_words(login)? };
+        match login_outcome {
+            LineOutcome::Ran(code) if !code.is_success() => return Ok(Ended::LoginFailed),
+            LineOutcome::Refused if self.options.strict => return Ok(Ended::CommandFailed),
+            LineOutcome::Refused => {
+                // As in the real client, the command after an invalid login still runs.
+                let login_command = login[0].as_str();
+                self.console.warn(&format!(
+                    "the {login_command} arguments are invalid, so the command runs without a login"
+                ));
             }
+            _ => {}
         }
+        self.run_after_login(command, login_outcome)
+    }
+
+    /// Runs `command`, if there is one, and ends the session. Invalid arguments make the session
+    /// end as refused, whether they were the command's or the login's.
+    fn run_after_login(
+        &mut self,
+        command: &[Word],
+        login_outcome: LineOutcome,
+    ) -> io::Result<Ended> {
         if command.is_empty() {
-            return self.finish(false);
+            self.tool.sync()?;
+            return Ok(Ended::Normally);
         }
 
         self.print_unrecorded_notice(Notice::SingleCommand(command));
         let outcome = self.run_words(command)?;
-        if is_login_refused || outcome == LineOutcome::Refused {
+        if login_outcome == LineOutcome::Refused || outcome == LineOutcome::Refused {
             self.tool.sync()?;
             return Ok(self.options.refused());
         }

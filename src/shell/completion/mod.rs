@@ -130,21 +130,22 @@ fn with_quote_moved(line: &str) -> Option<String> {
 fn complete(line: &str, completer: &Completer) -> Completions {
     let LastWord { before, start, text: word, .. } = words::last_word(line);
     // Unlike `word`, this includes any quotes.
-    let typed = &line[start..];
+    let raw_word = &line[start..];
 
     let mut completions = match completer(&before).expected {
         Expected::Unknown => Completions::default(),
-        Expected::File => completions_from(typed, files(&word)),
+        Expected::File => completions_from(raw_word, files(&word)),
         Expected::Names(names) => {
             let matching = names.iter().filter(|name| starts_with(&name.value, &word));
             let candidates = matching.map(|name| name.candidate(NAME_GAP, END_OF_WORD));
-            keep_number(typed, completions_from(typed, candidates))
+            without_changing_number(raw_word, completions_from(raw_word, candidates))
         }
-        Expected::Values(choices) => complete_value(choices, typed, END_OF_WORD),
-        Expected::List(choices) => complete_list_item(choices, typed),
+        Expected::Values(choices) => complete_value(choices, raw_word, END_OF_WORD),
+        Expected::List(choices) => complete_list_item(choices, raw_word),
         Expected::Key { names, handles } => {
+            // `@` introduces a key's name, as in `@label`.
             let choices = if word.contains('@') { names } else { handles };
-            complete_value(choices, typed, END_OF_WORD)
+            complete_value(choices, raw_word, END_OF_WORD)
         }
     };
 
@@ -184,36 +185,44 @@ fn complete_list_item(mut choices: Vec<Choice>, list: &str) -> Completions {
     Completions { start, ..complete_value(choices, item, "") }
 }
 
-/// Completes `typed` to the choices whose value starts with it. If there are none, looks it up
+/// Completes `raw_word` to the choices whose value starts with it. If there are none, looks it up
 /// among the choices' aliases instead.
-fn complete_value(mut choices: Vec<Choice>, typed: &str, suffix: &'static str) -> Completions {
+fn complete_value(mut choices: Vec<Choice>, raw_word: &str, suffix: &'static str) -> Completions {
     // Remove duplicates, because several keys may share a label.
     let mut seen = HashSet::new();
     choices.retain(|choice| seen.insert((choice.value.clone(), choice.meaning.clone())));
-    let word = words::last_word(typed).text;
+    let word = words::last_word(raw_word).text;
     let to_candidate = |choice: &Choice| choice.candidate(VALUE_GAP, suffix);
 
     let value_matches = choices.iter().filter(|choice| starts_with(&choice.value, &word));
-    let by_value = completions_from(typed, value_matches.map(to_candidate));
+    let by_value = completions_from(raw_word, value_matches.map(to_candidate));
     if !by_value.pairs.is_empty() {
-        return keep_number(typed, by_value);
+        return without_changing_number(raw_word, by_value);
     }
 
     let alias_matches = Choice::named(&choices, &word).into_iter();
-    let by_alias = completions_from(typed, alias_matches.map(to_candidate));
+    complete_alias(raw_word, alias_matches.map(to_candidate))
+}
+
+/// Replaces an alias with its value if there is only one candidate. Otherwise, lists them.
+fn complete_alias(raw_word: &str, candidates: impl Iterator<Item = Candidate>) -> Completions {
+    let by_alias = completions_from(raw_word, candidates);
     match by_alias.pairs.as_slice() {
         [] => by_alias,
         [only] => {
             // The value replaces the alias, so show what it stands for.
             let notes = vec![only.display.clone()];
-            keep_number(typed, Completions { notes, ..by_alias })
+            without_changing_number(raw_word, Completions { notes, ..by_alias })
         }
-        _ => list_without_inserting(typed, by_alias),
+        _ => list_without_inserting(raw_word, by_alias),
     }
 }
 
-/// Builds the completions for `typed`, the raw word including any quotes.
-fn completions_from(typed: &str, candidates: impl IntoIterator<Item = Candidate>) -> Completions {
+/// Builds the completions for `raw_word`, which includes any quotes.
+fn completions_from(
+    raw_word: &str,
+    candidates: impl IntoIterator<Item = Candidate>,
+) -> Completions {
     // Skip values with control characters, which would reach the terminal unescaped.
     let candidates: Vec<_> = candidates
         .into_iter()
@@ -221,22 +230,23 @@ fn completions_from(typed: &str, candidates: impl IntoIterator<Item = Candidate>
         .collect();
 
     let pairs: Vec<_> = candidates.iter().map(Candidate::to_pair).collect();
+    // Tab inserts the only match, or else as much as all the matches share.
     let inserted = match pairs.as_slice() {
         [only] => only.replacement.clone(),
-        _ => common_start(typed, &candidates).unwrap_or_else(|| typed.to_owned()),
+        _ => common_start(raw_word, &candidates).unwrap_or_else(|| raw_word.to_owned()),
     };
     Completions { pairs, inserted, ..Completions::default() }
 }
 
 /// Returns the candidates' longest common prefix, or `None` if that is no longer than the typed
 /// word. A quoted prefix gets no closing quote, so that the user can keep typing.
-fn common_start(typed: &str, candidates: &[Candidate]) -> Option<String> {
+fn common_start(raw_word: &str, candidates: &[Candidate]) -> Option<String> {
     let mut common = candidates.first()?.value.clone();
     while !candidates.iter().all(|candidate| candidate.value.starts_with(&common)) {
         common.pop();
     }
 
-    let LastWord { text: word, open_quote, .. } = words::last_word(typed);
+    let LastWord { text: word, open_quote, .. } = words::last_word(raw_word);
     if common.len() <= word.len() {
         return None;
     }
@@ -245,6 +255,7 @@ fn common_start(typed: &str, candidates: &[Candidate]) -> Option<String> {
         return Some(common);
     }
 
+    // Prefer a single quote, unless a value contains one or the user has opened a double quote.
     let has_apostrophe = candidates.iter().any(|candidate| candidate.value.contains('\''));
     if has_apostrophe || open_quote == Some('"') {
         Some(format!("\"{}", common.replace('"', "\\\"")))
@@ -255,19 +266,19 @@ fn common_start(typed: &str, candidates: &[Candidate]) -> Option<String> {
 
 /// Prevents Tab from turning one number into another, such as `6` into `60`. In that case, the
 /// candidates are listed instead of inserted.
-fn keep_number(typed: &str, completions: Completions) -> Completions {
-    let word = words::last_word(typed).text;
+fn without_changing_number(raw_word: &str, completions: Completions) -> Completions {
+    let word = words::last_word(raw_word).text;
     let inserted = words::last_word(completions.inserted.trim_end()).text;
     let changes_number = is_number(&word) && is_number(&inserted) && word != inserted;
-    if changes_number { list_without_inserting(typed, completions) } else { completions }
+    if changes_number { list_without_inserting(raw_word, completions) } else { completions }
 }
 
 /// Leaves the word as it was typed, and lists the candidates below the line.
-fn list_without_inserting(typed: &str, completions: Completions) -> Completions {
+fn list_without_inserting(raw_word: &str, completions: Completions) -> Completions {
     Completions {
         start: 0,
-        pairs: vec![Pair { replacement: typed.to_owned(), display: String::new() }],
-        inserted: typed.to_owned(),
+        pairs: vec![Pair { replacement: raw_word.to_owned(), display: String::new() }],
+        inserted: raw_word.to_owned(),
         notes: completions.pairs.into_iter().map(|pair| pair.display).collect(),
     }
 }
@@ -286,10 +297,11 @@ fn is_number(word: &str) -> bool {
 /// continue the path.
 fn files(word: &str) -> Vec<Candidate> {
     let name_start = word.rfind('/').map_or(0, |slash| slash + 1);
-    let (directory, prefix) = word.split_at(name_start);
-    let folder = if directory.is_empty() { Path::new(".") } else { Path::new(directory) };
+    let (typed_directory, prefix) = word.split_at(name_start);
+    let directory =
+        if typed_directory.is_empty() { Path::new(".") } else { Path::new(typed_directory) };
     // Completion is best effort, so unreadable directories and entries are silently skipped.
-    let Ok(entries) = std::fs::read_dir(folder) else { return Vec::new() };
+    let Ok(entries) = std::fs::read_dir(directory) else { return Vec::new() };
 
     let mut files = Vec::new();
     for entry in entries.flatten() {
@@ -301,7 +313,7 @@ fn files(word: &str) -> Vec<Candidate> {
 
         let suffix = if entry.path().is_dir() { "/" } else { END_OF_WORD };
         let display = format!("{name}{}", suffix.trim());
-        files.push(Candidate { value: format!("{directory}{name}"), display, suffix });
+        files.push(Candidate { value: format!("{typed_directory}{name}"), display, suffix });
     }
     files.sort_by(|one, other| one.display.cmp(&other.display));
     files

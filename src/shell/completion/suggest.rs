@@ -72,9 +72,12 @@ pub fn nearest_with_synonyms<'n>(
 fn match_cost(word: &str, name: &str, aliases: &[String]) -> Option<usize> {
     const TYPO_COST: usize = 2;
     const ALTERNATIVE_COST: usize = 1;
+    /// Ranks an abbreviation below every match with typos.
     const PREFIX_COST: usize = 9;
+    const MIN_PREFIX_LENGTH: usize = 3;
 
-    // Allow up to two typos in the real name, but only one in an alternative spelling.
+    // Allow a typo for every three characters: up to two in the real name, but only one in an
+    // alternative spelling.
     let allowed_typos = word.chars().count() / 3;
     let mut costs = Vec::new();
 
@@ -91,7 +94,7 @@ fn match_cost(word: &str, name: &str, aliases: &[String]) -> Option<usize> {
         }
     }
 
-    if word.len() > 2 && real_name.starts_with(word) {
+    if word.len() >= MIN_PREFIX_LENGTH && real_name.starts_with(word) {
         costs.push(PREFIX_COST);
     }
     costs.into_iter().min()

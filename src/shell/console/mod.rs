@@ -150,24 +150,29 @@ impl ShellConsole {
         };
 
         let mut text = without_prompt(text, tool, presentation);
+        // A command that continues over several lines is handled once it is complete.
         if let Some(command) = tool.whole_command(&text) {
             remember(terminal, &command, tool, presentation);
             terminal.leave_raw_mode_if_named_in(&command);
         }
         if terminal.may_be_recalled() {
-            text = asking_for_password(text, tool);
+            // The history omits passwords, so a recalled command has to prompt for its own.
+            text = with_password_prompt(text, tool);
         }
         Ok(Line::Text(text))
     }
 
+    /// Reads a command from piped input, without any prompt that was pasted along with it.
     fn piped_command_line(&mut self, tool: &dyn Tool) -> io::Result<Line> {
         let presentation = self.presentation;
+        // Without an echo, nothing ends the line that the prompt is on.
         self.is_prompt_line_open = presentation.echo == Echo::Off;
         let line = self.read_piped(
             |line| without_prompt(line, tool, presentation),
             |line| masked_command(line, tool),
         );
 
+        // Note in the journal that the real tool might not accept this input's encoding.
         if let LineSource::Piped(input) = &self.source
             && input.source().has_converted()
         {
@@ -241,15 +246,19 @@ impl ShellConsole {
     /// Reads a line of piped input, and echoes it if echo is on.
     ///
     /// The line is first passed through `clean`, e.g. to remove a pasted prompt. If passwords must
-    /// be hidden, the echo shows the result of calling `masked` on it.
+    /// be hidden, the echo shows the result of calling `mask` on it.
     fn read_piped(
         &mut self,
         clean: impl FnOnce(Word) -> Word,
-        masked: impl FnOnce(&str) -> String,
+        mask: impl FnOnce(&str) -> String,
     ) -> io::Result<Line> {
         let (line, has_lone_return) = match &mut self.source {
+            // A terminal session has no piped input.
             LineSource::Terminal(_) => return Ok(Line::End),
-            LineSource::Typed(input) => (input.read_line(&self.interrupts)?, false),
+            LineSource::Typed(input) => {
+                let has_lone_return = false;
+                (input.read_line(&self.interrupts)?, has_lone_return)
+            }
             LineSource::Piped(input) => line::read(input)?,
         };
         let line = match line {
@@ -258,7 +267,7 @@ impl ShellConsole {
         };
         self.lines_read += 1;
 
-        self.echo(&line, masked);
+        self.echo(&line, mask);
         if has_lone_return {
             self.warn(line::LONE_RETURN);
         }
@@ -378,6 +387,7 @@ impl Console for ShellConsole {
         self.begin_wait();
         self.note_password_prompt();
 
+        // Only a terminal session prints the question here. The other cases do so below.
         let prompt = if self.is_terminal() { self.print_question(question) } else { "" };
         let shows_length = self.presentation.shows_password_length();
         let answer = if let LineSource::Terminal(terminal) = &mut self.source {
@@ -458,6 +468,7 @@ fn masked_comment(line: &str, tool: &dyn Tool) -> Option<String> {
 /// Adds a command to the history with its passwords removed. Mistyped commands are kept in memory
 /// but not saved to the history file.
 fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool, presentation: Presentation) {
+    // `keys` is kmu's own command. The tool doesn't know it, and it takes no password.
     let keys_command = KeysCommand::parse(command, tool, presentation);
     if matches!(keys_command, Some(KeysCommand::List | KeysCommand::Show(_))) {
         terminal.remember(command);
@@ -465,18 +476,18 @@ fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool, presentatio
     }
 
     let secrecy = |words: &[Word]| tool.secrecy(words);
-    if let Some(kept) = secrets::for_history(command, secrecy) {
-        terminal.remember(&kept);
-    } else if let Some(kept) =
+    if let Some(entry) = secrets::for_history(command, secrecy) {
+        terminal.remember(&entry);
+    } else if let Some(entry) =
         secrets::mistyped_for_history(command, |name| tool.nearest_command(name), secrecy)
     {
-        terminal.remember_without_saving(&kept);
+        terminal.remember_without_saving(&entry);
     }
 }
 
 /// Rewrites a command whose password option has no value so that it prompts for the password.
 /// Commands recalled from the history look like that, because they are saved without passwords.
-fn asking_for_password(line: Word, tool: &dyn Tool) -> Word {
+fn with_password_prompt(line: Word, tool: &dyn Tool) -> Word {
     let Ok(words) = words::split(&line) else { return line };
     match tool.asking_for_password(words) {
         Some(rewritten) => words::join(&rewritten),

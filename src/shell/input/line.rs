@@ -100,6 +100,7 @@ impl PartialLine {
                 continue;
             }
             if self.has_return_after_text {
+                // More text follows, so that carriage return wasn't part of the line ending.
                 self.has_lone_return = true;
             }
             if self.bytes.len() < MAX_LINE_LENGTH {

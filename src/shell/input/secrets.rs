@@ -79,7 +79,7 @@ fn without_secrets(line: &str, words: &[Word], secrecy: &[Secrecy]) -> String {
 
 /// Masks the passwords in a line for recording. Returns `None` if the line can't be split, isn't a
 /// known command, contains a line break, or has a misplaced word that may be a password.
-pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> Option<String> {
+pub fn masked(line: &str, classify: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> Option<String> {
     let words = words::split(line).ok()?;
     // A line break can come from a command-line argument, or from Ctrl-V in the line editor.
     if line.contains(['\n', '\r']) {
@@ -89,7 +89,7 @@ pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
         return Some(line.to_owned());
     }
 
-    let word_secrecy = secrecy(&words)?;
+    let word_secrecy = classify(&words)?;
     if word_secrecy.contains(&Secrecy::Suspect) {
         return None;
     }
@@ -109,18 +109,18 @@ pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
 pub fn echoed(
     line: &str,
     nearest: impl Fn(&str) -> Option<&'static str>,
-    secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
+    classify: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
 ) -> String {
     let words = split_leniently(line);
     if words.is_empty() {
         return line.to_owned();
     }
 
-    let mut word_secrecy = secrecy(&words);
+    let mut word_secrecy = classify(&words);
     if word_secrecy.is_none()
         && let Some(corrected_words) = corrected(&words, nearest)
     {
-        word_secrecy = secrecy(&corrected_words);
+        word_secrecy = classify(&corrected_words);
     }
     // A line that resembles no command may itself be a password.
     let Some(word_secrecy) = word_secrecy else { return MASK.to_owned() };

@@ -37,6 +37,7 @@ fn flag_before(
     }
 }
 
+/// Describes a typographic character in `word`, as a phrase such as "starts with a curly quote".
 fn describe(word: &str) -> Option<String> {
     let first = word.chars().next()?;
     if is_quote(first) {

@@ -42,7 +42,6 @@ pub fn split(line: &str) -> Result<Vec<Word>, SplitError> {
 }
 
 /// The word at the end of a line that is still being typed.
-#[derive(Default)]
 pub struct LastWord {
     pub before: Vec<Word>,
     /// The byte offset at which the last word starts. If the line is empty or ends with an unquoted
@@ -56,32 +55,39 @@ pub struct LastWord {
 /// Parses a partly typed line into its last word and the words before it. The rules are those of
 /// [`split`], except that an unclosed quote is allowed.
 pub fn last_word(line: &str) -> LastWord {
-    let mut last = LastWord::default();
+    let mut before = Vec::new();
+    let mut start = 0;
+    let mut text = Word::default();
+    let mut open_quote = None;
+
     let mut characters = line.char_indices();
     while let Some((offset, character)) = characters.next() {
-        let is_word_start = offset == last.start;
-        if let Some(quote) = last.open_quote {
+        if let Some(quote) = open_quote {
             if character == quote {
-                last.open_quote = None;
+                open_quote = None;
             } else if quote == '"' && line[offset..].starts_with(ESCAPED_QUOTE) {
-                last.text.push('"');
+                // `character` is the backslash, so consume the quote as well.
                 characters.next();
+                text.push('"');
             } else {
-                last.text.push(character);
+                text.push(character);
             }
-        } else if character == ' ' {
-            if !is_word_start {
-                let word = std::mem::take(&mut last.text);
-                last.before.push(word);
+            continue;
+        }
+
+        let is_inside_word = offset > start;
+        match character {
+            ' ' => {
+                if is_inside_word {
+                    before.push(std::mem::take(&mut text));
+                }
+                start = offset + 1;
             }
-            last.start = offset + 1;
-        } else if is_word_start && matches!(character, '"' | '\'') {
-            last.open_quote = Some(character);
-        } else {
-            last.text.push(character);
+            '"' | '\'' if !is_inside_word => open_quote = Some(character),
+            _ => text.push(character),
         }
     }
-    last
+    LastWord { before, start, text, open_quote }
 }
 
 /// Puts a word in quotes if [`split`] needs them to read it back.

@@ -68,18 +68,23 @@ fn mask_user_info(url: &str) -> String {
 
 /// Given the text on both sides of a URL's first colon, returns the length of the password after
 /// the colon, or `None` if there is no password.
-fn password_length(user: &str, after_colon: &str) -> Option<usize> {
+fn password_length(before_colon: &str, after_colon: &str) -> Option<usize> {
     // The URL may have ended before the colon.
-    if user.contains([' ', '\n']) {
+    if before_colon.contains([' ', '\n']) {
         return None;
     }
     let line = after_colon.lines().next()?;
 
-    // The colon may also introduce a port, be part of a path, or be punctuation. Then an `@` in a
-    // later word is just part of the surrounding text.
-    let ends_at_first_space = starts_with_port(line) || user.contains('/') || line.starts_with(' ');
-    let url_end =
-        if ends_at_first_space { end_of_word(line, 0) } else { end_of_word(line, line.find('@')?) };
+    // The colon may also introduce a port, be part of a path, or be punctuation.
+    let has_other_meaning =
+        starts_with_port(line) || before_colon.contains('/') || line.starts_with(' ');
+    let url_end = if has_other_meaning {
+        // An `@` in a later word is just part of the surrounding text.
+        line.find(' ').unwrap_or(line.len())
+    } else {
+        // A password can contain spaces, so the URL extends to the first word with an `@`.
+        end_of_word(line, line.find('@')?)
+    };
 
     // A password can contain `@`, so it extends to the last one.
     line[..url_end].rfind('@')
@@ -104,6 +109,7 @@ fn mask_parameter(url: &str) -> String {
     let mut parts = url.split("password=");
     let mut masked = parts.next().unwrap_or_default().to_owned();
     for after_name in parts {
+        // `masked` holds the text before this `password=`. A parameter's name follows `?` or `&`.
         let is_parameter = masked.trim_end_matches("ssl").ends_with(['?', '&']);
         masked += "password=";
         if !is_parameter {

@@ -28,7 +28,7 @@ impl Spinner {
     }
 
     /// Returns the progress bar, creating it once `DELAY` has passed.
-    fn line(&mut self) -> Option<&ProgressBar> {
+    fn visible_bar(&mut self) -> Option<&ProgressBar> {
         if self.bar.is_none() && self.begin.elapsed() > DELAY {
             let bar = ProgressBar::new_spinner().with_elapsed(self.begin.elapsed());
             // The templates are constants. If one fails to parse, the default style is good enough.
@@ -69,9 +69,9 @@ fn update_spinner(spinner: &mut Option<Spinner>, operation: Option<&str>) {
     };
 
     let spinner = spinner.get_or_insert_with(|| Spinner::new("{spinner} {msg}, {elapsed}"));
-    if let Some(line) = spinner.line() {
-        line.set_message(description.to_owned());
-        line.tick();
+    if let Some(bar) = spinner.visible_bar() {
+        bar.set_message(description.to_owned());
+        bar.tick();
     }
 }
 
@@ -96,8 +96,8 @@ impl LineCounter {
     }
 
     pub fn count(&mut self, lines_read: usize) {
-        if let Some(line) = self.0.as_mut().and_then(Spinner::line) {
-            line.set_position(lines_read as u64);
+        if let Some(bar) = self.0.as_mut().and_then(Spinner::visible_bar) {
+            bar.set_position(lines_read as u64);
         }
     }
 }

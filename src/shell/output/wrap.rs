@@ -37,11 +37,11 @@ pub fn fill(line: &str, width: usize, indent: usize) -> String {
     break_at(line, word_ends, width, indent).join(&format!("\n{:indent$}", ""))
 }
 
-/// Splits `text` into lines, breaking only at the ascending offsets in `spaces` and dropping the
+/// Splits `text` into lines, breaking only at the ascending `break_offsets` and dropping the
 /// spaces there. The lines after the first leave room for `indent` columns.
 pub fn break_at(
     text: &str,
-    spaces: impl Iterator<Item = usize>,
+    break_offsets: impl Iterator<Item = usize>,
     width: usize,
     indent: usize,
 ) -> Vec<&str> {
@@ -50,11 +50,12 @@ pub fn break_at(
     let mut line_end = 0;
     let mut column = 0;
 
-    for part_end in spaces.chain([text.len()]) {
+    for part_end in break_offsets.chain([text.len()]) {
         // A part is the text up to the next possible break, with the spaces before it.
         let mut part = &text[line_end..part_end];
         let line_has_text = column > indent;
         if line_has_text && column + part.width() > width {
+            // The part doesn't fit, so it starts a new line, without its leading spaces.
             lines.push(&text[line_start..line_end]);
             part = part.trim_start_matches(' ');
             line_start = part_end - part.len();
@@ -74,6 +75,7 @@ pub fn fit(text: &str, width: usize) -> String {
     text.split('\n').map(|line| fit_line(line, width)).collect::<Vec<_>>().join("\n")
 }
 
+/// Wraps a line to `width`. In a table row, the continuation lines align with the last column.
 fn fit_line(line: &str, width: usize) -> String {
     const COLUMN_GAP: &str = "  ";
     const HANGING_INDENT: usize = 2;
@@ -84,19 +86,22 @@ fn fit_line(line: &str, width: usize) -> String {
     }
 
     let content = expanded.trim();
+    // The length of the leading whitespace.
     let margin = expanded.trim_end().len() - content.len();
-    let last_column = match content.rfind(COLUMN_GAP) {
+    let last_column_start = match content.rfind(COLUMN_GAP) {
         Some(gap) => margin + content[..gap].width() + COLUMN_GAP.len(),
         None => margin,
     };
-    if last_column <= width / 2 {
-        return fill(&expanded, width, last_column);
+    if last_column_start <= width / 2 {
+        return fill(&expanded, width, last_column_start);
     }
 
     // The last column would be too narrow, so wrap the row as a paragraph.
-    let indent = margin.min(width / 4);
+    let max_indent = width / 4;
+    let indent = margin.min(max_indent);
     let words: Vec<_> = content.split_whitespace().collect();
-    fill(&(" ".repeat(indent) + &words.join(" ")), width, indent + HANGING_INDENT)
+    let paragraph = " ".repeat(indent) + &words.join(" ");
+    fill(&paragraph, width, indent + HANGING_INDENT)
 }
 
 #[cfg(test)]

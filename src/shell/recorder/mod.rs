@@ -59,7 +59,7 @@ pub struct Recorder {
     spacing: String,
     /// Whether `spacing` has already been written for the next prompt. That happens when a comment
     /// is recorded, because the comment goes between the empty line and the prompt.
-    is_spaced: bool,
+    is_next_prompt_spaced: bool,
     /// What to do with the current input line and its output, e.g. record them or leave them out.
     /// `None` if no line is in progress.
     line_state: Option<LineState>,
@@ -105,13 +105,14 @@ impl Recorder {
             warn(&"kmu replay DIR won't find this recording, because its name doesn't end in .txt");
         }
 
+        // Keep everything before the prompt's last line.
         let spacing = prompt.trim_end_matches(|character| character != '\n');
         let mut recorder = Self {
             file,
             is_seeded: header.replay.is_seeded,
             is_typed: io::stdin().is_terminal(),
             spacing: spacing.to_owned(),
-            is_spaced: false,
+            is_next_prompt_spaced: false,
             line_state: None,
             has_prompt: false,
             has_commands: false,
@@ -202,13 +203,24 @@ impl Recorder {
             return self.write_command(prompt, &masked);
         }
 
-        // The line can't be masked, so it is an unknown command or has an unexpected word.
-        let Some(word_secrecy) = secrecy(&words) else { return self.leave_out(MAY_BE_SECRET) };
+        self.omit_or_defer(line, prompt, secrecy(&words))
+    }
+
+    /// Handles a line that can't be masked, because it has an unexpected word or, if `word_secrecy`
+    /// is `None`, is an unknown command.
+    fn omit_or_defer(
+        &mut self,
+        line: &str,
+        prompt: &str,
+        word_secrecy: Option<Vec<Secrecy>>,
+    ) -> io::Result<()> {
+        let Some(word_secrecy) = word_secrecy else { return self.leave_out(MAY_BE_SECRET) };
         if word_secrecy.contains(&Secrecy::Secret) {
             return self.leave_out(MAY_BE_SECRET);
         }
 
-        // `end_command` decides, once it is known whether the command prompts for its password.
+        // The unexpected word is harmless if the command prompts for its password and succeeds, so
+        // leave the decision to `end_command`.
         self.line_state = Some(LineState::Suspect {
             prompt: prompt.to_owned(),
             line: Word::new(line.to_owned()),
@@ -227,6 +239,7 @@ impl Recorder {
     /// Records the `# copy:` lines and output for the command that just finished.
     pub fn end_command(&mut self, outcome: LineOutcome) -> io::Result<()> {
         self.resolve_line_state(outcome)?;
+        // Take this even if the command is left out, so that it doesn't carry over to the next one.
         let text_file = self.text_file.take();
         let has_run = matches!(outcome, LineOutcome::Ran(_));
 
@@ -238,14 +251,9 @@ impl Recorder {
             return Ok(());
         }
 
-        let copy_lines = self.files.end();
-        if !copy_lines.is_empty() {
-            self.write(&copy_lines)?;
-            self.inspections.update_listings(&self.files, &mut self.file).map_err(not_written)?;
-        }
-
+        self.write_copy_lines()?;
         if has_run {
-            self.inspections.note_output(&self.pending_output);
+            self.inspections.note_created_keys(&self.pending_output);
         }
         self.flush_output()?;
 
@@ -290,6 +298,17 @@ impl Recorder {
         self.file.close(ending).map_err(not_written)
     }
 
+    /// Records the files that a replay needs for the current command, and adds them to earlier
+    /// `$ ls` listings.
+    fn write_copy_lines(&mut self) -> io::Result<()> {
+        let copy_lines = self.files.end();
+        if copy_lines.is_empty() {
+            return Ok(());
+        }
+        self.write(&copy_lines)?;
+        self.inspections.update_listings(&self.files, &mut self.file).map_err(not_written)
+    }
+
     /// Does the part of recording a line that had to wait until its command had finished.
     fn resolve_line_state(&mut self, outcome: LineOutcome) -> io::Result<()> {
         let Some(state) = self.line_state.take() else { return Ok(()) };
@@ -304,8 +323,9 @@ impl Recorder {
                 }
             }
             LineState::Keys => {
-                self.pending_output = self.inspections.own_keys(&self.pending_output);
+                self.pending_output = self.inspections.without_earlier_keys(&self.pending_output);
             }
+            // Replace the real listing with the files that a replay will have.
             LineState::Listing => {
                 self.pending_output.clear();
                 self.inspections.write_listing(&self.files, &mut self.file).map_err(not_written)?;
@@ -337,6 +357,7 @@ impl Recorder {
         let prompt = prompt.trim_start_matches('\n');
         self.write_spaced(&format!("{prompt}{}\n", with_trailing_tab_quoted(line)))?;
 
+        // A recording with nothing but `exit` or `quit` counts as empty.
         if let Some(name) = line.split_whitespace().next()
             && !matches!(name, "exit" | "quit")
         {
@@ -344,10 +365,11 @@ impl Recorder {
         }
         self.line_state = Some(LineState::Recorded);
         self.has_prompt = true;
-        self.is_spaced = false;
+        self.is_next_prompt_spaced = false;
         Ok(())
     }
 
+    /// Records a `$` line, and sets the state that tells `end_command` how to record its output.
     fn write_inspection(&mut self, inspection: Inspection<'_>, words: &[Word]) -> io::Result<()> {
         if let Some(reason) = self.inspections.reason_to_omit(inspection, &self.files) {
             return self.leave_out(reason);
@@ -362,15 +384,15 @@ impl Recorder {
             Inspection::Files(_) => LineState::Recorded,
         });
         self.has_commands = true;
-        self.is_spaced = false;
+        self.is_next_prompt_spaced = false;
 
         // The first word is the `$`.
         self.write(&line::inspection(&words::join(&words[1..])))
     }
 
     fn write_spaced(&mut self, text: &str) -> io::Result<()> {
-        let spacing = if self.is_spaced { "" } else { &self.spacing };
-        self.is_spaced = true;
+        let spacing = if self.is_next_prompt_spaced { "" } else { &self.spacing };
+        self.is_next_prompt_spaced = true;
         self.write(&format!("{spacing}{text}"))
     }
 

@@ -78,7 +78,7 @@ struct Version {
 impl PublicFiles {
     /// Notes that the session has just written a file.
     pub fn note(&mut self, path: &Path, readers: Readers) {
-        let Some(version) = version(path) else { return };
+        let Some(version) = version_of(path) else { return };
         let Ok(path) = path.canonicalize() else { return };
         match readers {
             Readers::Unrestricted => self.0.insert(path, version),
@@ -89,6 +89,7 @@ impl PublicFiles {
     /// Returns why a recording may not contain the output of a `$` line. Both `record` and
     /// `--bless` go by this.
     pub fn why_unrecordable(&self, inspection: FileInspection<'_>) -> Option<&'static str> {
+        // Only these two print a file's contents.
         let (FileInspection::Cat(name) | FileInspection::Hex(name)) = inspection else {
             return None;
         };
@@ -110,7 +111,7 @@ impl PublicFiles {
     fn contains_unchanged(&self, path: &Path) -> bool {
         let Ok(directory) = std::env::current_dir() else { return false };
         let Some(written_version) = self.0.get(&directory.join(path)) else { return false };
-        version(path) == Some(*written_version)
+        version_of(path) == Some(*written_version)
     }
 }
 
@@ -123,7 +124,7 @@ impl RecordedFiles {
         // The recording's directory is used only to warn about input files that a replay won't
         // find, so failing to resolve it isn't an error.
         let directory = own::directory(recording).canonicalize().ok();
-        let embedded = embedded.iter().map(|file| (file.clone(), version(file))).collect();
+        let embedded = embedded.iter().map(|file| (file.clone(), version_of(file))).collect();
         Self {
             directory,
             embedded,
@@ -213,6 +214,7 @@ impl RecordedFiles {
 
             lines += &line::setting("copy", &words::quoted(&path));
             self.warn_unless_next_to_recording(Path::new(&path));
+            // The copy will be in the replay's directory from the start.
             if let Some(name) = first_component(Path::new(&path)) {
                 self.initial.insert(name);
             }
@@ -224,7 +226,8 @@ impl RecordedFiles {
 
     /// Warns once about each settings file that has changed since it was copied into the header.
     fn warn_of_changed_settings(&mut self) {
-        let changed = self.embedded.extract_if(.., |(file, original)| version(file) != *original);
+        let changed =
+            self.embedded.extract_if(.., |(file, original)| version_of(file) != *original);
         for (file, _) in changed {
             warn_of_replay(&format_args!("{} changed during the session", file.display()));
         }
@@ -236,7 +239,7 @@ impl RecordedFiles {
         for (path, readers) in write_tracker::finish().written {
             self.public.note(&path, readers);
             // Skip a file that no longer exists, because a later command can't read it.
-            if let Some(version) = version(&path)
+            if let Some(version) = version_of(&path)
                 && let Ok(canonical) = path.canonicalize()
             {
                 self.used.insert(canonical, UsedFile { access: FileUse::Written, version });
@@ -252,7 +255,8 @@ impl RecordedFiles {
     fn required_path(&mut self, file: &CommandFile, is_named_twice: bool) -> Option<String> {
         let path = file.path();
         if let Some(reason) = file.why_unusable() {
-            if self.reported.insert(file.name.to_string()) {
+            let is_first_report = self.reported.insert(file.name.to_string());
+            if is_first_report {
                 warn(&format_args!("a replay can't use {}: {reason}", path.display()));
             }
             return None;
@@ -264,9 +268,14 @@ impl RecordedFiles {
             warn_of_replay(&format_args!("{} is a link here, but not in a replay", path.display()));
         }
 
-        let after = version(path)?;
-        let access = file.infer_access(after, is_named_twice)?;
-        match self.note_use(file, UsedFile { access, version: after }) {
+        // A replay needs nothing for a file that is missing, or that the command didn't use.
+        let current_version = version_of(path)?;
+        let command_access = file.infer_access(current_version, is_named_twice)?;
+
+        // A file that an earlier command wrote counts as an output, even if this one only read it.
+        let session_access =
+            self.note_use(file, UsedFile { access: command_access, version: current_version });
+        match session_access {
             FileUse::Read => Some(file.name.to_string()),
             FileUse::Written => directory_entry(path.parent()?),
         }
@@ -303,7 +312,7 @@ impl RecordedFiles {
 
 impl CommandFile {
     fn new(NamedFile { name, is_output }: NamedFile) -> Self {
-        let before = version(Path::new(name.as_str()));
+        let before = version_of(Path::new(name.as_str()));
         Self { name, is_output, before }
     }
 
@@ -331,7 +340,8 @@ impl CommandFile {
             return if has_changed { Some(FileUse::Written) } else { None };
         }
 
-        // A change makes this argument an output, unless another argument may account for it.
+        // A change makes this argument an output. But if the file is named twice, as in
+        // `-f data -out data`, the other argument may be the output, and this one an input.
         if has_changed && !is_named_twice {
             return Some(FileUse::Written);
         }
@@ -351,8 +361,10 @@ impl CommandFile {
             ));
         }
 
-        let is_only_read = current.access == FileUse::Read && self.before == Some(current.version);
-        if is_only_read && current.version != previous.version {
+        let is_unchanged_by_command = self.before == Some(current.version);
+        let has_changed_between_commands =
+            is_unchanged_by_command && current.version != previous.version;
+        if current.access == FileUse::Read && has_changed_between_commands {
             warn_of_replay(&format_args!("another program changed {path}"));
         }
     }
@@ -406,7 +418,7 @@ pub fn is_plain(path: &Path) -> bool {
 
 /// Returns a file's identity, size and modification time, or `None` if it is missing or is a
 /// directory.
-fn version(path: &Path) -> Option<Version> {
+fn version_of(path: &Path) -> Option<Version> {
     let metadata = path.metadata().ok()?;
     if metadata.is_dir() {
         return None;

@@ -81,10 +81,10 @@ impl RecordedInspections {
         }
     }
 
-    /// Remembers the handles of any keys that a command's `output` reports as created, so that
-    /// `own_keys` can tell them from keys that existed before the session. Does nothing on a new
-    /// cluster, which has no earlier keys.
-    pub fn note_output(&mut self, output: &str) {
+    /// Remembers the handles of any keys that a command's `output` reports as created, to tell them
+    /// from keys that existed before the session. Does nothing on a new cluster, which has no
+    /// earlier keys.
+    pub fn note_created_keys(&mut self, output: &str) {
         if !self.replay.is_new {
             self.created_keys.extend((self.replay.created_handles)(&lines_of(output)));
         }
@@ -92,7 +92,7 @@ impl RecordedInspections {
 
     /// Returns the table printed by the built-in `$ keys` command, without the rows for keys that
     /// this session didn't create. A replay won't have those keys.
-    pub fn own_keys(&self, table: &str) -> Zeroizing<String> {
+    pub fn without_earlier_keys(&self, table: &str) -> Zeroizing<String> {
         let rows = table.split_inclusive('\n').filter(|row| !self.lists_earlier_key(row));
         Zeroizing::new(rows.collect())
     }
@@ -125,7 +125,7 @@ impl RecordedInspections {
     pub fn update_listings(
         &mut self,
         files: &RecordedFiles,
-        file: &mut RecordingFile,
+        recording: &mut RecordingFile,
     ) -> io::Result<()> {
         let mut bytes_inserted = 0;
         for listing in &mut self.listings {
@@ -137,7 +137,7 @@ impl RecordedInspections {
                     continue;
                 }
                 let new_row = row(name);
-                file.insert(listing.offset_of(name), &new_row)?;
+                recording.insert(listing.offset_of(name), &new_row)?;
                 bytes_inserted += new_row.len();
                 listing.names.insert(name.clone());
             }

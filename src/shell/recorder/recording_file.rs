@@ -85,6 +85,7 @@ impl RecordingFile {
     pub fn close(self, ending: Ending) -> io::Result<()> {
         let warning = self.warning(ending);
         match self.target {
+            // The text is in the file already, but is marked as unfinished.
             Target::New(ref file) => {
                 if ending != Ending::StoppedEarly {
                     // Some file systems report a full disk only on sync.
@@ -92,6 +93,7 @@ impl RecordingFile {
                     self.mark_complete()?;
                 }
             }
+            // An empty or incomplete session leaves the existing recording alone.
             Target::Replacement(mut file) => {
                 if ending == Ending::Complete {
                     file.write(self.text.as_bytes())?;
@@ -154,6 +156,7 @@ impl Target {
         if !file.metadata()?.is_file() {
             return Ok(Self::Stream(file));
         }
+        // An existing empty file keeps its old mode when it is opened.
         file.set_permissions(Permissions::from_mode(0o600))?;
         Ok(Self::New(file))
     }

@@ -40,7 +40,9 @@ pub fn install_handlers() -> io::Result<()> {
 pub(super) fn exit_on(signals: Vec<i32>) -> io::Result<()> {
     let mut ends_process = ENDS_PROCESS.lock().unwrap_or_else(PoisonError::into_inner);
     for signal in signals {
+        // A signal that has an entry is already registered, or has been taken over.
         if let Entry::Vacant(entry) = ends_process.entry(signal) {
+            // `take_over` can clear this flag later, which disables the handler.
             let is_fatal = Arc::new(AtomicBool::new(true));
             entry.insert(Arc::clone(&is_fatal));
             register_default_action(signal, is_fatal)?;
@@ -68,27 +70,26 @@ pub fn before_exit(
     signals: Vec<i32>,
     clean_up: impl FnOnce(i32) + Send + 'static,
 ) -> io::Result<()> {
-    let (mut wakeups, waker) = UnixStream::pair()?;
+    let (mut wake_reader, wake_writer) = UnixStream::pair()?;
     // The position in `signals` of the one that arrived.
-    let received = Arc::new(AtomicUsize::new(0));
+    let signal_index = Arc::new(AtomicUsize::new(0));
 
-    let thread_received = Arc::clone(&received);
-    let thread_signals = signals.clone();
+    let index_for_thread = Arc::clone(&signal_index);
+    let signals_for_thread = signals.clone();
     thread::Builder::new().name("signals".into()).spawn(move || {
-        // Block until a signal handler writes a byte to `waker`. The read fails only if no handler
-        // was registered, in which case the thread just exits.
-        if wakeups.read_exact(&mut [0]).is_ok() {
-            let signal = thread_signals[thread_received.load(Ordering::SeqCst)];
+        // Block until a signal handler writes a byte. The read fails only if no handler was
+        // registered, in which case the thread just exits.
+        if wake_reader.read_exact(&mut [0]).is_ok() {
+            let signal = signals_for_thread[index_for_thread.load(Ordering::SeqCst)];
             clean_up(signal);
             take_default_action(signal);
         }
     })?;
 
     for (index, signal) in signals.into_iter().enumerate() {
-        // Handlers run in registration order, so `received` identifies the signal before the second
-        // handler wakes the cleanup thread.
-        flag::register_usize(signal, Arc::clone(&received), index)?;
-        low_level::pipe::register(signal, waker.try_clone()?)?;
+        // Handlers run in registration order, so the index is stored before the thread wakes up.
+        flag::register_usize(signal, Arc::clone(&signal_index), index)?;
+        low_level::pipe::register(signal, wake_writer.try_clone()?)?;
         take_over(signal);
     }
     Ok(())

@@ -36,6 +36,7 @@ pub fn take_backgrounded() -> bool {
 /// process then resumes in the foreground.
 pub fn while_restored(action: impl FnOnce()) {
     let Some((terminal, original_settings)) = SAVED.get() else { return action() };
+    // `set_raw` only updates a flag. The terminal itself is changed below.
     let was_raw = set_raw(false);
     if !was_raw {
         return action();
@@ -50,6 +51,7 @@ pub fn while_restored(action: impl FnOnce()) {
     action();
 
     if is_in_background(terminal) {
+        // A background job can't change the terminal, so leave that to the next read.
         WAS_BACKGROUNDED.store(true, Ordering::SeqCst);
     } else if let Ok(raw_settings) = raw_settings {
         set_raw(true);

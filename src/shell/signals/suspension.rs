@@ -37,6 +37,7 @@ pub fn defer_during_transactions() -> io::Result<()> {
 /// Called when a write transaction begins or ends. At the end, carries out a deferred Ctrl-Z.
 fn watch(in_transaction: bool) {
     if in_transaction {
+        // Forget any earlier Ctrl-Z, which has already suspended the process.
         IS_REQUESTED.store(false, Ordering::Relaxed);
         IS_IDLE.store(false, Ordering::Relaxed);
         return;

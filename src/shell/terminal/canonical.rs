@@ -55,6 +55,45 @@ fn read_to_line_end(
     // Unlike `bytes.len()`, this includes paste markers and the excess of a long line.
     let mut bytes_received = 0;
     loop {
+        if wait_for_input(terminal, echo_guard, interrupts)? == Wakeup::Interrupt {
+            return Ok(Line::Interrupted);
+        }
+
+        let byte = match read_byte(terminal)? {
+            None if bytes.is_empty() => return Ok(Line::End),
+            None | Some(b'\n' | b'\r') => break,
+            Some(byte) => byte,
+        };
+        bytes_received += 1;
+        // Keep one byte more than the limit, so that `from_bytes` sees that the line is too long.
+        if bytes.len() <= MAX_LINE_LENGTH {
+            bytes.push(byte);
+        }
+        remove_trailing_paste_marker(&mut bytes);
+    }
+
+    // The terminal truncates long lines, unless the user has run `stty -icanon`.
+    let is_limited = tcgetattr(terminal)?.local_modes.contains(LocalModes::ICANON);
+    if is_limited && bytes_received >= CANONICAL_LIMIT {
+        return Ok(Line::Unreadable(Unreadable::Truncated));
+    }
+    Ok(line::from_bytes(std::mem::take(&mut bytes)))
+}
+
+/// What ended a wait for input.
+#[derive(PartialEq)]
+enum Wakeup {
+    Input,
+    Interrupt,
+}
+
+/// Waits for input or Ctrl-C. With an `echo_guard`, keeps the echo off meanwhile.
+fn wait_for_input(
+    terminal: &File,
+    echo_guard: Option<&RawMode>,
+    interrupts: &Interrupts,
+) -> io::Result<Wakeup> {
+    loop {
         // Suspending the process turned the echo back on.
         if saved_terminal::take_backgrounded()
             && let Some(guard) = echo_guard
@@ -64,30 +103,12 @@ fn read_to_line_end(
 
         let has_input = is_readable(terminal, TICK)?;
         if interrupts.pressed() {
-            return Ok(Line::Interrupted);
+            return Ok(Wakeup::Interrupt);
         }
-        if !has_input {
-            continue;
+        if has_input {
+            return Ok(Wakeup::Input);
         }
-
-        let byte = match read_byte(terminal)? {
-            None if bytes.is_empty() => return Ok(Line::End),
-            None | Some(b'\n' | b'\r') => break,
-            Some(byte) => byte,
-        };
-        bytes_received += 1;
-        if bytes.len() <= MAX_LINE_LENGTH {
-            bytes.push(byte);
-        }
-        remove_trailing_paste_marker(&mut bytes);
     }
-
-    // The user may have lifted the limit with `stty -icanon`.
-    let is_limited = tcgetattr(terminal)?.local_modes.contains(LocalModes::ICANON);
-    if is_limited && bytes_received >= CANONICAL_LIMIT {
-        return Ok(Line::Unreadable(Unreadable::Truncated));
-    }
-    Ok(line::from_bytes(std::mem::take(&mut bytes)))
 }
 
 /// Returns `None` at the end of the input.

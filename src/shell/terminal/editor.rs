@@ -77,7 +77,8 @@ impl LineEditor {
         print(prompt)?;
         self.had_editing_keys = false;
         let mut key = keyboard.wait_for_key(|| interrupts.pressed())?;
-        if key.is_none() {
+        let is_interrupted = key.is_none();
+        if is_interrupted {
             print("\n")?;
             return Ok(keyboard.cancel_line());
         }
@@ -91,17 +92,7 @@ impl LineEditor {
 
         match key {
             Some(Key::Hangup) => Ok(Line::End),
-            Some(Key::Enter) => {
-                // Re-enable SIGINT as soon as the line ends, so that Ctrl-C can interrupt the
-                // command.
-                keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
-                let mut echo = String::new();
-                for character in text.chars() {
-                    plain::push_echo(&mut echo, character);
-                }
-                print(&(echo + "\n"))?;
-                Ok(keyboard.finish_line(text))
-            }
+            Some(Key::Enter) => submit_unedited(keyboard, text),
             // The line is unfinished, so rustyline takes over, starting with the keys read so far.
             _ => {
                 if let Some(helper) = self.editor.helper_mut() {
@@ -144,22 +135,24 @@ impl LineEditor {
         interrupts: &Interrupts,
     ) -> io::Result<Line> {
         // rustyline fails if a write would block, so make the terminal blocking while it runs.
-        let flags = fcntl_getfl(io::stdout())?;
-        fcntl_setfl(io::stdout(), flags - OFlags::NONBLOCK)?;
+        let original_flags = fcntl_getfl(io::stdout())?;
+        fcntl_setfl(io::stdout(), original_flags - OFlags::NONBLOCK)?;
         let mode = self.editor.config_mut().edit_mode();
-        let result = relay::run(keyboard, keys, mode, interrupts, || self.editor.readline(prompt));
+        let relay_result =
+            relay::run(keyboard, keys, mode, interrupts, || self.editor.readline(prompt));
         self.screen.line_ended();
-        fcntl_setfl(io::stdout(), flags)?;
+        fcntl_setfl(io::stdout(), original_flags)?;
 
-        let (edited, report) = result?;
+        let (readline_result, report) = relay_result?;
         self.had_editing_keys = report.has_editing_keys;
+        // If the relay abandoned the line, rustyline's result doesn't count.
         match report.abort {
             Some(Abort::Hangup) => return Ok(Line::End),
             Some(Abort::Interrupt) => return Ok(keyboard.cancel_line()),
             None => {}
         }
 
-        match edited {
+        match readline_result {
             Ok(text) => Ok(keyboard.finish_line(text)),
             Err(ReadlineError::Interrupted | ReadlineError::Signal(_)) => {
                 Ok(keyboard.cancel_line())
@@ -168,6 +161,19 @@ impl LineEditor {
             Err(error) => Err(io::Error::other(error)),
         }
     }
+}
+
+/// Echoes and finishes a line that arrived all at once.
+fn submit_unedited(keyboard: &mut Keyboard, text: String) -> io::Result<Line> {
+    // Re-enable SIGINT as soon as the line ends, so that Ctrl-C can interrupt the command.
+    keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
+
+    let mut echo = String::new();
+    for character in text.chars() {
+        plain::push_echo(&mut echo, character);
+    }
+    print(&(echo + "\n"))?;
+    Ok(keyboard.finish_line(text))
 }
 
 /// Returns rustyline's settings. Without `editing`, the user's inputrc selects the key bindings.
@@ -270,6 +276,7 @@ struct KeyHandler {
 }
 
 impl ConditionalEventHandler for KeyHandler {
+    /// Sees each key before rustyline does. Returns `None` to give the key its usual effect.
     fn handle(
         &self,
         event: &Event,
@@ -278,6 +285,7 @@ impl ConditionalEventHandler for KeyHandler {
         _context: &EventContext<'_>,
     ) -> Option<Cmd> {
         let key = event.get(0)?;
+        // The relay's probe isn't a real keystroke, so reply to it and otherwise ignore it.
         if relay::acknowledge(key) {
             return Some(Cmd::Noop);
         }

@@ -36,7 +36,8 @@ pub fn append(path: &Path, command: &str) -> io::Result<()> {
     let mut entries = parse(&old);
     entries.push(command.to_owned());
     entries.dedup();
-    let new = serialize(&entries[entries.len().saturating_sub(MAX_ENTRIES)..]);
+    let excess = entries.len().saturating_sub(MAX_ENTRIES);
+    let new = serialize(&entries[excess..]);
 
     if !file.metadata()?.is_file() {
         // The path isn't a regular file, so save nothing. This lets users turn off saving by
@@ -46,8 +47,12 @@ pub fn append(path: &Path, command: &str) -> io::Result<()> {
     // This fails if another user owns the file. Ignore that, since the file may still be writable.
     let _ = file.set_permissions(Permissions::from_mode(0o600));
 
-    // Rewrite the file only if entries were dropped from it.
-    if let Some(added) = new.as_bytes().strip_prefix(old.as_slice()) {
+    replace_contents(&mut file, &old, &new)
+}
+
+/// Replaces the `old` contents of `file`, which is positioned at its end. Appends if it can.
+fn replace_contents(file: &mut File, old: &[u8], new: &str) -> io::Result<()> {
+    if let Some(added) = new.as_bytes().strip_prefix(old) {
         return file.write_all(added);
     }
     file.rewind()?;

@@ -23,13 +23,14 @@ pub fn editing_mode() -> EditMode {
     let terminal = std::env::var("TERM").unwrap_or_default();
     let mut parser = Parser { mode: EditMode::Emacs, home, terminal, conditions: Vec::new() };
 
+    let include_depth = 0;
     // Like readline, ignore a file that can't be read.
     if let Some(file) = std::env::var_os("INPUTRC")
         && !file.is_empty()
     {
-        let _ = parser.read(file.as_ref(), 0);
-    } else if parser.read("~/.inputrc".as_ref(), 0).is_err() {
-        let _ = parser.read("/etc/inputrc".as_ref(), 0);
+        let _ = parser.read(file.as_ref(), include_depth);
+    } else if parser.read("~/.inputrc".as_ref(), include_depth).is_err() {
+        let _ = parser.read("/etc/inputrc".as_ref(), include_depth);
     }
     parser.mode
 }
@@ -48,6 +49,7 @@ impl Parser {
         let file = File::open(self.expand_tilde(path))?;
         let length = file.metadata()?.len();
         let mut bytes = Vec::new();
+        // Stop at the stated length, because a device such as `/dev/zero` never ends.
         file.take(length).read_to_end(&mut bytes)?;
 
         for line in String::from_utf8_lossy(&bytes).lines() {
@@ -125,15 +127,17 @@ impl Parser {
 
         if let Some(name) = word.strip_prefix("term=") {
             let terminal = self.terminal.to_ascii_lowercase();
+            // `term=xterm` also matches `xterm-256color`.
             terminal == name || terminal.split('-').next() == Some(name)
         } else if let Some(name) = word.strip_prefix("mode=") {
             name == mode
         } else if let Some(comparison) = condition.strip_prefix("version") {
-            compare(comparison, compare_version)
+            // The operator may follow without a space, as in `version>=7.0`.
+            comparison_holds(comparison, compare_version)
         } else if word == "editing-mode" {
             // Only versions can be less or greater.
             let tests_order = rest.starts_with(['<', '>']);
-            !tests_order && compare(rest, |value| Some(mode.cmp(value)))
+            !tests_order && comparison_holds(rest, |value| Some(mode.cmp(value)))
         } else {
             word == APPLICATION
         }
@@ -142,7 +146,7 @@ impl Parser {
 
 /// Evaluates the part of a condition after the variable, such as `>= 7.0` in `version >= 7.0`.
 /// `compare_to` is called with the operand (`7.0`) and returns how the variable compares to it.
-fn compare(comparison: &str, compare_to: impl Fn(&str) -> Option<Ordering>) -> bool {
+fn comparison_holds(comparison: &str, compare_to: impl Fn(&str) -> Option<Ordering>) -> bool {
     let comparison = comparison.trim_start();
     let after_operator = comparison.trim_start_matches(['=', '!', '<', '>']);
     let operator = &comparison[..comparison.len() - after_operator.len()];

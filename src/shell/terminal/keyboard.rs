@@ -109,6 +109,7 @@ impl Keyboard {
         Ok(keyboard)
     }
 
+    /// Enters raw mode, and notes how much unread input was typed before that.
     pub fn enter_raw_mode(&mut self, special_keys: SpecialKeys) -> io::Result<()> {
         self.special_keys = special_keys;
         let was_canonical = self.mode.enter(special_keys)?;
@@ -252,10 +253,16 @@ impl Keyboard {
             return Ok(Some(Key::Control(end_of_file)));
         }
         if byte.is_ascii_control() && !self.is_pasted(byte)? {
+            // An editing key may delete text, so the count toward the length limit starts over.
             self.line.length = 0;
             return Ok(Some(Key::Control(byte)));
         }
 
+        self.decode_text(byte)
+    }
+
+    /// Decodes the character that starts with `byte`. Returns `None` beyond the length limit.
+    fn decode_text(&mut self, byte: u8) -> io::Result<Option<Key>> {
         let character = match byte {
             NUL => Err(Unreadable::Nul),
             _ => self.decode_character(byte)?.ok_or(Unreadable::NotUtf8),
@@ -276,8 +283,9 @@ impl Keyboard {
     fn skip_paste_marker(&mut self) -> io::Result<bool> {
         // Check each byte as it arrives, so that other escape sequences aren't delayed.
         for offset in 1..PASTE_START.len() {
-            let gap = if offset == 1 { ESCAPE_GAP } else { SEQUENCE_GAP };
-            if self.peek(offset, gap)?.is_none() {
+            // A lone escape byte may be the Escape key, so wait only briefly for the second byte.
+            let timeout = if offset == 1 { ESCAPE_GAP } else { SEQUENCE_GAP };
+            if self.peek(offset, timeout)?.is_none() {
                 return Ok(false);
             }
             let start = &self.lookahead[..=offset];
@@ -287,6 +295,7 @@ impl Keyboard {
         }
 
         self.is_in_paste = self.lookahead.starts_with(PASTE_START);
+        // Both markers have the same length.
         self.consume(PASTE_START.len());
         Ok(true)
     }
@@ -313,10 +322,10 @@ impl Keyboard {
     }
 
     /// Returns the unread byte at `offset` without consuming it, or `None` if it doesn't arrive
-    /// within `gap`. The timeout is extended while text is being pasted.
-    fn peek(&mut self, offset: usize, gap: Duration) -> io::Result<Option<u8>> {
+    /// within `timeout`. The timeout is extended while text is being pasted.
+    fn peek(&mut self, offset: usize, timeout: Duration) -> io::Result<Option<u8>> {
         while self.lookahead.len() <= offset && !self.is_closed {
-            if !is_readable(&self.mode.terminal, self.extended_for_paste(gap))? {
+            if !is_readable(&self.mode.terminal, self.extended_for_paste(timeout))? {
                 // The input has paused, so treat any paste as finished. Its end marker may never
                 // arrive, because Ctrl-C can discard it.
                 self.burst = 0;
@@ -325,25 +334,31 @@ impl Keyboard {
                 break;
             }
 
-            let mut byte = [0];
-            match (&self.mode.terminal).read(&mut byte) {
-                Ok(0) => self.is_closed = true,
-                Ok(_) => self.lookahead.push(byte[0]),
-                Err(error) if matches!(error.kind(), Interrupted | WouldBlock) => {}
-                Err(error) => return Err(error),
-            }
-            self.burst += 1;
+            self.read_ahead()?;
         }
         Ok(self.lookahead.get(offset).copied())
     }
 
-    fn extended_for_paste(&self, gap: Duration) -> Duration {
+    /// Tries to read one byte into `lookahead`, and notes if the terminal has closed.
+    fn read_ahead(&mut self) -> io::Result<()> {
+        let mut byte = [0];
+        match (&self.mode.terminal).read(&mut byte) {
+            Ok(0) => self.is_closed = true,
+            Ok(_) => self.lookahead.push(byte[0]),
+            Err(error) if matches!(error.kind(), Interrupted | WouldBlock) => {}
+            Err(error) => return Err(error),
+        }
+        self.burst += 1;
+        Ok(())
+    }
+
+    fn extended_for_paste(&self, timeout: Duration) -> Duration {
         if self.is_in_paste {
             SEQUENCE_GAP
         } else if self.burst >= LONG_BURST {
-            gap.max(CHUNK_GAP)
+            timeout.max(CHUNK_GAP)
         } else {
-            gap
+            timeout
         }
     }
 
@@ -360,11 +375,14 @@ impl LineState {
     /// Invalid input becomes `PLACEHOLDER`, as does the first character over the limit. After that
     /// character, this returns `None`, to bound memory use.
     fn add(&mut self, input: Result<char, Unreadable>) -> Option<char> {
+        // A line that reaches the kernel's limit may have lost its end, so allow one byte less.
         let limit = if self.may_be_truncated { CANONICAL_LIMIT - 1 } else { MAX_LINE_LENGTH };
-        if self.length > limit {
+        let was_already_too_long = self.length > limit;
+        if was_already_too_long {
             return None;
         }
 
+        // Invalid input counts as one byte.
         self.length += input.map_or(1, char::len_utf8);
         if self.length > limit {
             let defect =

@@ -53,6 +53,7 @@ impl LineReader {
                 canonical::read_line(terminal, output, prompt, is_hidden, interrupts)
             }
             Self::Raw(keyboard) => {
+                // In a password, keys such as Ctrl-C arrive as input instead of raising signals.
                 let keys = if is_hidden { SpecialKeys::Reader } else { SpecialKeys::Kernel };
                 keyboard.enter_raw_mode(keys)?;
                 let line =

@@ -46,15 +46,9 @@ pub fn read_line(
     let mut draft = Draft::new(prompt, echo);
     let mut previous_key = None;
     let line = loop {
-        // Read all pending keystrokes before writing their echo. The write could block, because a
-        // program that drives kmu might not read any output until it has sent its whole line.
-        let mut key = if is_interrupted() { None } else { keyboard.queued_key()? };
-        if key.is_none() {
-            draft.flush(output)?;
-            key = keyboard.wait_for_key(&is_interrupted)?;
-        }
-
+        let key = next_key(keyboard, &mut draft, output, &is_interrupted)?;
         if echo == Echo::Text {
+            // The terminal itself has echoed any keys that were typed before raw mode began.
             let is_already_shown = key.is_some() && keyboard.was_echoed();
             draft.is_muted = is_already_shown || !keyboard.has_echo();
         }
@@ -90,6 +84,25 @@ pub fn read_line(
 
     draft.flush(output)?;
     Ok(line)
+}
+
+/// Returns the next key, or `None` after Ctrl-C. Writes the draft's pending echo before waiting.
+fn next_key(
+    keyboard: &mut Keyboard,
+    draft: &mut Draft,
+    output: &mut dyn Write,
+    is_interrupted: impl Fn() -> bool,
+) -> io::Result<Option<Key>> {
+    // Read all pending keystrokes before writing their echo. The write could block, because a
+    // program that drives kmu might not read any output until it has sent its whole line.
+    if !is_interrupted()
+        && let Some(key) = keyboard.queued_key()?
+    {
+        return Ok(Some(key));
+    }
+
+    draft.flush(output)?;
+    keyboard.wait_for_key(is_interrupted)
 }
 
 /// Appends a character's echo. As in canonical mode, a control character is shown like `^A`.

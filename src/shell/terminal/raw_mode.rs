@@ -52,9 +52,11 @@ impl RawMode {
         raw.local_modes.remove(LocalModes::ICANON | LocalModes::ECHO | LocalModes::IEXTEN);
         raw.input_modes.remove(InputModes::ICRNL | InputModes::ISTRIP);
         if special_keys == SpecialKeys::Reader {
+            // Deliver keys such as Ctrl-C and Ctrl-S as input.
             raw.local_modes.remove(LocalModes::ISIG);
             raw.input_modes.remove(InputModes::IXON);
         }
+        // A read returns as soon as one byte has arrived, and never times out.
         raw.special_codes[SpecialCodeIndex::VMIN] = 1;
         raw.special_codes[SpecialCodeIndex::VTIME] = 0;
 

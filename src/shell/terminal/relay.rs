@@ -35,7 +35,6 @@ const QUOTE: u8 = 0x16;
 const VI_ESCAPE: [u8; 2] = [ESCAPE, b'h'];
 
 /// What the relay thread saw while forwarding one line.
-#[derive(Default)]
 pub struct RelayReport {
     /// Whether the user pressed an editing key, such as an arrow key.
     pub has_editing_keys: bool,
@@ -62,31 +61,38 @@ pub fn run<T>(
     interrupts: &Interrupts,
     edit: impl FnOnce() -> T,
 ) -> io::Result<(T, RelayReport)> {
-    let pty = nix::pty::openpty(None, None)?;
-    let mut settings = tcgetattr(&pty.slave)?;
-    settings.special_codes = keyboard.settings().special_codes.clone();
-    settings.make_raw();
-    tcsetattr(&pty.slave, OptionalActions::Now, &settings)?;
-
-    let terminal = stdin().try_clone_to_owned()?;
-    let editor = EditorInput { master: File::from(pty.master), batch: Zeroizing::default() };
+    let pty = open_raw_pty(keyboard)?;
+    let original_stdin = stdin().try_clone_to_owned()?;
+    let editor_input = EditorInput { master: File::from(pty.master), batch: Zeroizing::default() };
     thread::scope(|scope| {
-        let relay = thread::Builder::new()
-            .name("relay".into())
-            .spawn_scoped(scope, move || relay_line(keyboard, keys, mode, interrupts, editor))?;
+        let relay_thread =
+            thread::Builder::new().name("relay".into()).spawn_scoped(scope, move || {
+                relay_line(keyboard, keys, mode, interrupts, editor_input)
+            })?;
 
         // The relay thread runs until the slave side is closed, so close this copy even on failure.
         let redirection = dup2_stdin(&pty.slave);
         drop(pty.slave);
         redirection?;
 
-        let stdin_guard = RestoreStdin(terminal);
-        let edited = edit();
+        let stdin_guard = RestoreStdin(original_stdin);
+        let edit_result = edit();
         drop(stdin_guard);
 
-        let report = relay.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
-        Ok((edited, report))
+        let report =
+            relay_thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
+        Ok((edit_result, report))
     })
+}
+
+/// Opens a pseudo-terminal in raw mode, with the same special keys as the real terminal.
+fn open_raw_pty(keyboard: &Keyboard) -> io::Result<nix::pty::OpenptyResult> {
+    let pty = nix::pty::openpty(None, None)?;
+    let mut settings = tcgetattr(&pty.slave)?;
+    settings.special_codes = keyboard.settings().special_codes.clone();
+    settings.make_raw();
+    tcsetattr(&pty.slave, OptionalActions::Now, &settings)?;
+    Ok(pty)
 }
 
 /// Returns whether `key` is `PROBE` rather than a real keystroke, in which case the line editor
@@ -120,58 +126,85 @@ fn relay_line(
     interrupts: &Interrupts,
     mut editor: EditorInput,
 ) -> io::Result<RelayReport> {
-    let mut report = RelayReport::default();
-    let mut keys = keys.into_iter();
-    loop {
-        let key = match keys.next() {
+    let mut has_editing_keys = false;
+    let mut initial_keys = keys.into_iter();
+    let abort = loop {
+        let next_key = match initial_keys.next() {
             Some(key) => Some(key),
             None => read_key(keyboard, &mut editor, interrupts)?,
         };
-        let Some(key) = key else {
-            if interrupts.pressed() {
-                report.abort = Some(Abort::Interrupt);
-            }
-            return Ok(report);
+        let key = match next_key {
+            Some(Key::Hangup) => break Some(Abort::Hangup),
+            // The editor would mistake this key for a probe, so drop it.
+            Some(Key::Control(PROBE)) => continue,
+            Some(key) => key,
+            None if interrupts.pressed() => break Some(Abort::Interrupt),
+            // The editor has finished the line.
+            None => break None,
         };
 
-        let mut may_end_line = false;
-        match key {
-            Key::Hangup => return Ok(RelayReport { abort: Some(Abort::Hangup), ..report }),
-            Key::Text(character) => editor.queue_text(character),
-            Key::Control(PROBE) => {}
-            Key::Control(ESCAPE) if mode == EditMode::Vi && !keyboard.is_in_escape_sequence() => {
-                report.has_editing_keys = true;
-                editor.queue(&VI_ESCAPE);
-            }
-            Key::Control(byte) => {
-                report.has_editing_keys = true;
-                editor.queue(&[byte]);
-                may_end_line = is_exit_key(keyboard, byte);
-            }
-            Key::Enter => {
-                // Hand Ctrl-C back to the kernel before forwarding Enter, so that it can interrupt
-                // the command that is about to run.
-                keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
-                editor.queue(b"\r");
-                may_end_line = true;
-            }
-        }
-        if !may_end_line {
+        has_editing_keys |= matches!(key, Key::Control(_));
+        if queue_key(key, keyboard, mode, &mut editor)? == KeyEffect::ContinuesLine {
             continue;
         }
 
+        // The key may have ended the line, so ask the editor.
         let is_still_editing = editor.probe().is_ok();
         if !is_still_editing {
-            return Ok(report);
+            break None;
         }
         // rustyline ignores Ctrl-C at its own questions, such as whether to show a long list.
         if let Key::Control(byte) = key
             && keyboard.is_assigned(byte, SpecialCodeIndex::VINTR)
         {
-            return Ok(RelayReport { abort: Some(Abort::Interrupt), ..report });
+            break Some(Abort::Interrupt);
         }
+        // The line continues, so take back Ctrl-C, which Enter hands to the kernel.
         keyboard.enter_raw_mode(SpecialKeys::Reader)?;
-    }
+    };
+    Ok(RelayReport { has_editing_keys, abort })
+}
+
+#[derive(PartialEq)]
+enum KeyEffect {
+    ContinuesLine,
+    MayEndLine,
+}
+
+/// Queues the bytes that stand for `key` in the editor's input.
+fn queue_key(
+    key: Key,
+    keyboard: &mut Keyboard,
+    mode: EditMode,
+    editor: &mut EditorInput,
+) -> io::Result<KeyEffect> {
+    Ok(match key {
+        Key::Text(character) => {
+            editor.queue_text(character);
+            KeyEffect::ContinuesLine
+        }
+        // rustyline could join a bare escape byte with the next key, so send a substitute.
+        Key::Control(ESCAPE) if mode == EditMode::Vi && !keyboard.is_in_escape_sequence() => {
+            editor.queue(&VI_ESCAPE);
+            KeyEffect::ContinuesLine
+        }
+        Key::Control(byte) => {
+            editor.queue(&[byte]);
+            if is_exit_key(keyboard, byte) {
+                KeyEffect::MayEndLine
+            } else {
+                KeyEffect::ContinuesLine
+            }
+        }
+        Key::Enter => {
+            // Hand Ctrl-C back to the kernel before forwarding Enter, so that it can interrupt the
+            // command that is about to run.
+            keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
+            editor.queue(b"\r");
+            KeyEffect::MayEndLine
+        }
+        Key::Hangup => KeyEffect::MayEndLine,
+    })
 }
 
 /// Reads the next key, and flushes the editor's input before waiting for it. Returns `None` after

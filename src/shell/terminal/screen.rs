@@ -102,7 +102,8 @@ impl Screen {
             state.shown = LastLine::Prompt;
         }
 
-        // Separate the characters, so that expect doesn't take a redraw for a new prompt.
+        // Put an invisible sequence after each character, so that a program such as `expect`
+        // doesn't take a redraw for a new prompt.
         let mut separated = String::new();
         for character in prompt.chars() {
             separated.push(character);
@@ -116,19 +117,20 @@ impl Screen {
         let mut state = self.shared.state();
         state.keystrokes += 1;
 
-        let mut hint = None;
-        match state.shown {
+        let hint = match state.shown {
             LastLine::Prompt => {
-                // `restore` can't fail: it duplicates an open descriptor and raises a valid signal.
+                // This is the line's first key, so stop discarding the editor's output. That can't
+                // fail: it duplicates an open descriptor and raises a valid signal.
                 let _ = restore(&self.shared.terminal);
+                None
             }
             LastLine::Hint => {
                 // If the terminal is gone, there is no hint left to erase.
                 let _ = self.shared.print(ERASE_AFTER_CURSOR);
-                hint = Some(std::mem::take(&mut state.hint));
+                Some(std::mem::take(&mut state.hint))
             }
-            LastLine::Output | LastLine::Line => {}
-        }
+            LastLine::Output | LastLine::Line => None,
+        };
         state.shown = LastLine::Line;
         hint
     }
