@@ -31,6 +31,7 @@ pub(super) fn sign(
         let Some(point) = group.multiply_generator(&nonce_bytes) else {
             continue;
         };
+        // The point is encoded as a prefix byte, x and y.
         let x = &point[1..=group.field_length()];
         let r = order.reduce(x);
 

@@ -44,10 +44,14 @@ impl<const WORDS: usize> Element<WORDS> {
         if bytes.len() != Self::LENGTH {
             return None;
         }
+
+        // The words are stored least significant first, so start from the last byte.
         let mut words = [0; WORDS];
         for (i, &byte) in bytes.iter().rev().enumerate() {
             words[i / 8] |= u64::from(byte) << (8 * (i % 8));
         }
+
+        // A reduced value has no bits at or above position `DEGREE`.
         let excess = words[WORDS - 1] >> (Self::DEGREE % 64);
         (excess == 0).then_some(Self(words))
     }
@@ -79,6 +83,8 @@ impl<const WORDS: usize> Element<WORDS> {
     /// e(k + 1) = e(k)² · a.
     pub(super) fn invert(self) -> Self {
         let target = Self::DEGREE - 1;
+        // `power` is always e(`length`). Starting at e(1) = a covers the top bit of `target`, and
+        // each iteration appends its next bit to `length`.
         let mut power = self;
         let mut length = 1;
         for bit in (0..target.ilog2()).rev() {
@@ -105,6 +111,9 @@ impl<const WORDS: usize> Element<WORDS> {
                 before
             })
             .collect();
+
+        // Walk backward. At index i, `inverse` is 1 / (`before[i]` · `elements[i]`), so multiplying
+        // it by either factor leaves the inverse of the other.
         let mut inverse = product.invert();
         for (element, before) in elements.iter_mut().zip(before).rev() {
             let inverted = inverse * before;
@@ -164,7 +173,9 @@ pub(super) const fn words_from_hex<const WORDS: usize>(digits: &str) -> [u64; WO
     while i < digits.len() {
         let digit = digits[digits.len() - 1 - i];
         assert!(digit.is_ascii_hexdigit());
+        // Setting bit 0x20 converts an ASCII letter to lowercase.
         let value = if digit <= b'9' { digit - b'0' } else { (digit | 0x20) - b'a' + 10 };
+        // A word holds 16 digits of 4 bits each.
         words[i / 16] |= (value as u64) << (4 * (i % 16));
         i += 1;
     }

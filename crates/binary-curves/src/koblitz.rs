@@ -32,15 +32,22 @@ impl Frobenius {
         if equation.b != Element::ONE {
             return None;
         }
+
+        // The map τ satisfies τ² = μτ - 2, where μ is 1 or -1. `mu` multiplies by μ.
         let mu_is_negative = equation.a.is_zero();
         let mu = |value: U896| value.wrapping_neg_if(mu_is_negative);
-        // δ = τ^(m - 1) + … + τ + 1, by Horner's rule.
+
+        // δ = τ^(m - 1) + … + τ + 1, by Horner's rule: multiply by τ and add 1, m times. The pair
+        // `[x0, x1]` stands for x₀ + x₁τ.
         let mut annihilator = [U896::ZERO, U896::ZERO];
         for _ in 0..Element::<WORDS>::DEGREE {
             let [x0, x1] = annihilator;
+            // (x₀ + x₁τ)τ = -2x₁ + (x₀ + μx₁)τ
             let times_tau = [x1.wrapping_neg().wrapping_shl(1), x0.wrapping_add(&mu(x1))];
             annihilator = [times_tau[0].wrapping_add(&U896::ONE), times_tau[1]];
         }
+
+        // The subgroup's order is the norm of δ: x₀² + μx₀x₁ + 2x₁².
         let [x0, x1] = annihilator;
         let norm = x0
             .wrapping_mul(&x0)
@@ -63,6 +70,8 @@ impl Frobenius {
         let mut digits = self.digits(self.reduce(scalar)).into_iter().rev();
         // Start from ±`point`, because the most significant digit is 1 or -1.
         let mut sum = Projective::from(if digits.next()? > 0 { point } else { negative });
+
+        // Like double-and-add, with the Frobenius map in place of doubling.
         for digit in digits {
             sum = sum.frobenius();
             if digit != 0 {
@@ -80,7 +89,8 @@ impl Frobenius {
     }
 
     /// Reduces the scalar modulo δ, rounding the quotient toward zero (Solinas, section 5.1). The
-    /// result is small, and differs from the scalar by a multiple of δ.
+    /// result is small, and differs from the scalar by a multiple of δ. A pair `[x0, x1]` stands
+    /// for x₀ + x₁τ.
     fn reduce(&self, scalar: &[u8]) -> Integer<U320> {
         let mut bytes = [0; U896::BYTES];
         let start = bytes.len() - scalar.len();
@@ -91,12 +101,18 @@ impl Frobenius {
         // by the norm of δ (`order`).
         let [d0, d1] = self.annihilator;
         let quotient = |coefficient: U896| {
+            // Compute `coefficient` · `scalar` / `order`. The division is unsigned, so remove the
+            // sign first and restore it afterward.
             let negative = coefficient.as_int().is_negative();
             let product = coefficient.wrapping_neg_if(negative).wrapping_mul(&scalar);
             product.div_rem_vartime(&self.order).0.wrapping_neg_if(negative)
         };
+        // The conjugate of d₀ + d₁τ is (d₀ + μd₁) - d₁τ.
         let (q0, q1) = (quotient(d0.wrapping_add(&self.mu(d1))), quotient(d1.wrapping_neg()));
 
+        // The remainder is scalar - (q₀ + q₁τ)(d₀ + d₁τ). With τ² = μτ - 2, that gives:
+        //   r₀ = scalar - q₀d₀ + 2q₁d₁
+        //   r₁ = -(q₀d₁ + q₁d₀ + μq₁d₁)
         let high = q1.wrapping_mul(&d1);
         let r0 = scalar.wrapping_sub(&q0.wrapping_mul(&d0)).wrapping_add(&high.wrapping_shl(1));
         let r1 = q0.wrapping_mul(&d1).wrapping_add(&q1.wrapping_mul(&d0));
@@ -107,22 +123,28 @@ impl Frobenius {
     /// Computes the τ-adic non-adjacent form: digits -1, 0 and 1, least significant first, with no
     /// two adjacent nonzero digits (Solinas, algorithm 1).
     fn digits(&self, number: Integer<U320>) -> Vec<i8> {
+        // The part that is left to expand is r₀ + r₁τ.
         let [mut r0, mut r1] = number;
         let mut digits = Vec::new();
         while r0 != U320::ZERO || r1 != U320::ZERO {
+            // The digit is 0 if r₀ is even. Otherwise it is r₀ - 2r₁ modulo 4, taken as ±1, which
+            // makes the next digit 0. Only the lowest bytes matter modulo 4.
             let low = |value: &U320| value.to_le_bytes()[0];
             let digit = match low(&r0).wrapping_sub(low(&r1).wrapping_mul(2)) % 4 {
                 1 => 1,
                 3 => -1,
                 _ => 0,
             };
+
+            // Subtract the digit.
             match digit {
                 1 => r0 = r0.wrapping_sub(&U320::ONE),
                 -1 => r0 = r0.wrapping_add(&U320::ONE),
                 _ => {}
             }
             digits.push(digit);
-            // Divide by τ, which is exact because `r0` is now even.
+
+            // Divide by τ, giving (r₁ + μr₀/2) - (r₀/2)τ. This is exact because r₀ is now even.
             let half = *r0.as_int().shr_vartime(1).as_uint();
             r0 = r1.wrapping_add(&half.wrapping_neg_if(self.mu_is_negative));
             r1 = half.wrapping_neg();

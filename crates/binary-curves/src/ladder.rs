@@ -33,6 +33,9 @@ impl<const WORDS: usize> Equation<WORDS> {
             lower: ProjectiveX { x: Element::ONE, z: Element::ZERO },
             upper: ProjectiveX { x: base.x, z: Element::ONE },
         });
+
+        // `step` doubles `lower`, but a 1 bit must double `upper`, so the two trade places for it.
+        // Rather than swap back after each step, swap only when the bit differs from the last.
         let mut swapped = Choice::FALSE;
         for byte in scalar {
             for bit in (0..8).rev() {
@@ -42,6 +45,7 @@ impl<const WORDS: usize> Equation<WORDS> {
                 swapped = bit;
             }
         }
+        // Undo any swap that is still in effect.
         ladder.swap(swapped);
         ladder.recover(base)
     }
@@ -59,11 +63,13 @@ impl<const WORDS: usize> Ladder<WORDS> {
     fn step(&mut self, equation: &Equation<WORDS>, x: Element<WORDS>) {
         let Self { lower, upper } = self;
 
+        // Madd: `upper`, which is Q, becomes P + Q.
         let left = lower.x * upper.z;
         let right = upper.x * lower.z;
         upper.z = (left + right).square();
         upper.x = x * upper.z + left * right;
 
+        // Mdouble: `lower`, which is P, becomes 2P.
         let x_square = lower.x.square();
         let z_square = lower.z.square();
         lower.x = x_square.square() + equation.times_b(z_square.square());
@@ -78,6 +84,9 @@ impl<const WORDS: usize> Ladder<WORDS> {
         let Self { lower, upper } = self;
         let Point { x, y } = base;
 
+        // With x₁ and x₂ as the affine x coordinates of `lower` and `upper`:
+        //   y₁ = (x + x₁) · ((x₁ + x)(x₂ + x) + x² + y) / x + y
+        // All divisions share the denominator x · `lower.z` · `upper.z`.
         let zz = lower.z * upper.z;
         let inverse = (x * zz).invert();
         let affine_x = lower.x * upper.z * x * inverse;

@@ -40,17 +40,23 @@ impl Modulus {
 pub(super) fn reduce<const WORDS: usize>(mut product: [[u64; WORDS]; 2]) -> [u64; WORDS] {
     let Modulus { degree, terms } = const { Modulus::of_words(WORDS) };
     let words = product.as_flattened_mut();
+
+    // Fold in the high half. Word i starts at bit 64 · i.
     for i in (WORDS..2 * WORDS).rev() {
         let word = words[i];
         for term in *terms {
             add_shifted(words, word, 64 * i - degree + term);
         }
     }
+
+    // Clear the bits at or above m in the low half's last word, and fold them in too.
     let excess = words[WORDS - 1] >> (degree % 64);
     words[WORDS - 1] ^= excess << (degree % 64);
     for &term in *terms {
         add_shifted(words, excess, term);
     }
+
+    // `words` is a view of `product`, whose low half now holds the remainder.
     product[0]
 }
 

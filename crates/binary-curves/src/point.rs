@@ -88,6 +88,7 @@ impl<const WORDS: usize> Equation<WORDS> {
         right: Option<Point<WORDS>>,
     ) -> Option<Point<WORDS>> {
         let (Some(left), Some(right)) = (left, right) else {
+            // Adding the point at infinity leaves the other point unchanged.
             return left.or(right);
         };
         if left == right.negate() {

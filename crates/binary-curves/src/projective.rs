@@ -32,6 +32,9 @@ impl<const WORDS: usize> Projective<WORDS> {
     /// infinity, so this can't be used for doubling.
     pub(super) fn add(&self, equation: &Equation<WORDS>, other: &Point<WORDS>) -> Self {
         let Self { x, y, z } = *self;
+
+        // The formula of Al-Daoud et al. `a` and `b` are the differences between the points' y and
+        // x coordinates, scaled by z² and z, so the line through the points has slope a / c.
         let a = y + other.y * z.square();
         let b = x + other.x * z;
         let c = b * z;
@@ -40,10 +43,13 @@ impl<const WORDS: usize> Projective<WORDS> {
         let sum_x = a.square() + c * (a + b.square() + equation.times_a(c));
         let sum_y = (d + sum_x) * (a * c + sum_z) + (other.y + other.x) * sum_z.square();
         let sum = Self { x: sum_x, y: sum_y, z: sum_z };
+
+        // The formula doesn't hold if `self` is the point at infinity. The sum is then `other`.
         sum.ct_select(&Self::from(*other), self.is_infinite())
     }
 
-    /// Doubles the point without an inversion.
+    /// Doubles the point without an inversion. The formulas of López and Dahab are
+    /// Z' = X²Z², X' = X⁴ + bZ⁴ and Y' = bZ⁴Z' + X'(aZ' + Y² + bZ⁴).
     pub(super) fn double(&self, equation: &Equation<WORDS>) -> Self {
         let Self { x, y, z } = *self;
         let z_square = z.square();

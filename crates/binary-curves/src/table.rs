@@ -32,6 +32,7 @@ impl<const WORDS: usize> Table<WORDS> {
     ///
     /// The multiples are converted to affine coordinates in batches, with one inversion per batch.
     pub(super) fn new(equation: &Equation<WORDS>, point: Point<WORDS>, bits: usize) -> Self {
+        // `powers[i]` is 2^(WIDTH · i) · `point`, the value of a 1 at digit position i.
         let mut power = Projective::from(point);
         // Cover one extra bit, because the top digit can carry.
         let powers: Vec<_> = (0..=bits / WIDTH)
@@ -41,6 +42,9 @@ impl<const WORDS: usize> Table<WORDS> {
                 position
             })
             .collect();
+
+        // `entries[k][i]` is (k + 1) · `powers[i]`. The first row, `firsts`, is `powers` in affine
+        // coordinates, and adding it to a row gives the next one.
         let firsts = Projective::all_to_affine(&powers);
         let mut entries = vec![firsts.clone()];
         for entry in 1..ENTRIES {
@@ -57,6 +61,8 @@ impl<const WORDS: usize> Table<WORDS> {
                 .collect();
             entries.push(Projective::all_to_affine(&multiples));
         }
+
+        // Transpose `entries`, so that the multiples for each digit position are together.
         let position = |i: usize| std::array::from_fn(|entry| entries[entry][i]);
         Self { positions: (0..firsts.len()).map(position).collect() }
     }
@@ -77,6 +83,8 @@ impl<const WORDS: usize> Table<WORDS> {
         for (position, entries) in self.positions.iter().enumerate() {
             let (digit, next_carry) = signed_digit(raw_digit(scalar, position) + carry);
             carry = next_carry;
+
+            // A zero digit adds nothing. To run in constant time, add anyway and keep the old sum.
             let entry = Zeroizing::new(select_entry(entries, digit));
             let with_entry = Zeroizing::new(sum.add(equation, &entry));
             *sum = with_entry.ct_select(&sum, digit.magnitude.ct_eq(&0));

@@ -75,24 +75,32 @@ const fn low_word(words: usize) -> Option<u64> {
     Some(word)
 }
 
-/// Reduces a product modulo x^m + `low`.
+/// Reduces a product modulo x^m + `low`. Since x^m is congruent to `low`, the part at and above x^m
+/// can be shifted down by m, multiplied by `low`, and added to the rest.
 #[inline]
 #[target_feature(enable = "pclmulqdq,sse4.1")]
 fn reduce<const WORDS: usize>(product: [[u64; WORDS]; 2], low: u64) -> [u64; WORDS] {
     let degree = const { Modulus::of_words(WORDS).degree };
+    // The remainder uses only `top_bits` bits of its last word, and `below` is their mask.
     let top_bits = degree % 64;
     let below = (1 << top_bits) - 1;
     let words = product.as_flattened();
+
+    // Start with the bits below x^m, which are all in the low half of the product.
     let mut remainder = product[0];
     remainder[WORDS - 1] &= below;
+
+    // Fold in the rest, one word at a time.
     let mut carry = 0;
     for i in 0..WORDS {
         // The bits at and above x^m, shifted right by m.
         let excess = words[WORDS - 1 + i] >> top_bits | words[WORDS + i] << (64 - top_bits);
+        // This takes two words: the low one belongs at word i, and the high one at word i + 1.
         let [product, next] = multiply_words(excess, low);
         remainder[i] ^= product ^ carry;
         carry = next;
     }
+
     // The first pass can leave a few bits at or above position m, so reduce those too.
     let excess = remainder[WORDS - 1] >> top_bits | carry << (64 - top_bits);
     remainder[WORDS - 1] &= below;
@@ -115,6 +123,7 @@ fn multiply_words(left: u64, right: u64) -> [u64; 2] {
 /// lᵢ and rᵢ share a register, so a single XOR computes both lᵢ + lⱼ and rᵢ + rⱼ.
 #[target_feature(enable = "pclmulqdq,sse4.1")]
 fn multiply<const WORDS: usize>(left: &[u64; WORDS], right: &[u64; WORDS]) -> [[u64; WORDS]; 2] {
+    // Step 1: pack lᵢ and rᵢ into `pairs[i]`. `product` multiplies a register's two halves.
     let mut pairs = [_mm_setzero_si128(); WORDS];
     // With Dᵢ = `left[i]` · `right[i]`, `sums[i]` holds D₀ + … + Dᵢ₋₁ and D₀ + … + Dᵢ. The sum of
     // any range of the Dᵢ then takes one XOR.
@@ -126,17 +135,24 @@ fn multiply<const WORDS: usize>(left: &[u64; WORDS], right: &[u64; WORDS]) -> [[
         sum = _mm_xor_si128(sum, product(pairs[i]));
         sums[i] = [before, sum];
     }
+
+    // Step 2: start column k with the sum of the Dᵢ for i from `first` to k - `first`. The columns
+    // are stored in two halves, so column k is at `[k / WORDS][k % WORDS]`.
     let mut columns = [[_mm_setzero_si128(); WORDS]; 2];
     for k in 0..2 * WORDS - 1 {
         let first = k.saturating_sub(WORDS - 1);
         columns[k / WORDS][k % WORDS] = _mm_xor_si128(sums[first][0], sums[k - first][1]);
     }
+
+    // Step 3: add (lᵢ + lⱼ)(rᵢ + rⱼ) to column i + j.
     for i in 0..WORDS {
         for j in i + 1..WORDS {
             let column = &mut columns[(i + j) / WORDS][(i + j) % WORDS];
             *column = _mm_xor_si128(*column, product(_mm_xor_si128(pairs[i], pairs[j])));
         }
     }
+
+    // Step 4: each column is two words wide, so add its high word to the next column's low word.
     let mut words = [[0; WORDS]; 2];
     let mut carry = 0;
     for k in 0..2 * WORDS {

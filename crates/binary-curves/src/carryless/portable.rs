@@ -43,7 +43,9 @@ pub(super) fn square<const WORDS: usize>(operand: &[u64; WORDS]) -> [[u64; WORDS
 /// Assumes that the CPU's integer multiplication runs in constant time, as it does on most current
 /// 64-bit processors.
 fn multiply_words(left: u64, right: u64) -> u128 {
+    // The mask of lane 0: bits 0, 4, 8 and so on. Lane n is `LANE << n`.
     const LANE: u128 = 0x1111_1111_1111_1111_1111_1111_1111_1111;
+    // How many low bits of `left` go into lanes: 15 per lane, the most that a slot can count.
     const SLOTTED_BITS: u32 = 60;
 
     let lanes = |word: u64| [0, 1, 2, 3].map(|lane| u128::from(word) & (LANE << lane));
@@ -52,10 +54,16 @@ fn multiply_words(left: u64, right: u64) -> u128 {
 
     let mut product = 0;
     for lane in 0..4 {
+        // Lane i times lane j lands in lane (i + j) mod 4, so pair each i with j = `lane` - i.
+        // Adding 4 keeps that difference from going negative.
         let sum = (0..4).fold(0, |sum, i| sum ^ (left_lanes[i] * right_lanes[(lane + 4 - i) % 4]));
+        // Keep the lowest bit of each slot, and drop the carries.
         product ^= sum & (LANE << lane);
     }
+
+    // Add a shifted copy of `right` for each of the top four bits of `left` that is set.
     for bit in SLOTTED_BITS..u64::BITS {
+        // All ones if the bit is set, and otherwise zero. This avoids a branch on secret data.
         let mask = ((left >> bit) & 1).wrapping_neg();
         product ^= u128::from(right & mask) << bit;
     }
