@@ -166,22 +166,22 @@ impl PrivateKey {
 
     /// Like [`PrivateKey::from_der`], for a structure that is already parsed.
     pub(super) fn from_info(info: &PrivateKeyInfoRef<'_>) -> Result<Self, Error> {
-        let private_key = info.private_key.as_bytes();
+        let inner_der = info.private_key.as_bytes();
         let key = match info.algorithm.oid {
             RSA => {
                 check_rsa_parameters(&info.algorithm)?;
-                Self::from_pkcs1(private_key)?
+                Self::from_pkcs1(inner_der)?
             }
             DSA => {
                 let dsa::Private { der, public } = dsa::read_private(info)?;
                 Self { public: PublicKey::from_dsa(public), der }
             }
             ec_key::EC_PUBLIC_KEY => {
-                Self::from_sec1(private_key, ec_key::outer_curve(&info.algorithm)?)?
+                Self::from_sec1(inner_der, ec_key::outer_curve(&info.algorithm)?)?
             }
             oid if oid == ED25519.object_identifier => {
                 check_no_parameters(&info.algorithm)?;
-                let secret = ed25519_secret(private_key)?;
+                let secret = ed25519_secret(inner_der)?;
                 Self::from_pair(&ED25519, secret, ED25519.public_point(secret)?)?
             }
             _ => return Err(Error::UnknownAlgorithm),
@@ -214,10 +214,10 @@ impl PrivateKey {
         public_exponent: &[u8],
         private_exponent: &[u8],
         primes: &[&[u8]],
-        others: [Option<&[u8]>; 3],
+        crt_values: [Option<&[u8]>; 3],
     ) -> Result<Self, Error> {
         let der =
-            rsa::private_key_from(modulus, public_exponent, private_exponent, primes, others)?;
+            rsa::private_key_from(modulus, public_exponent, private_exponent, primes, crt_values)?;
         Self::from_rsa(der)
     }
 
@@ -234,15 +234,15 @@ impl PrivateKey {
         Ok(Self { public: PublicKey::from_der(&rsa::public_key_of(&der)?)?, der })
     }
 
-    /// Parses a SEC 1 ECPrivateKey. The curve may be specified in the structure, by `outer`, or
-    /// both. The scalar may have too many or too few leading zero bytes.
+    /// Parses a SEC 1 ECPrivateKey. The curve may be specified in the structure, by `outer_curve`,
+    /// or both. The scalar may have too many or too few leading zero bytes.
     ///
     /// # Errors
     /// Same as [`PrivateKey::from_der`]. Returns [`Error::InvalidKey`] if no curve is specified.
-    pub fn from_sec1(bytes: &[u8], outer: Option<&'static Curve>) -> Result<Self, Error> {
+    pub fn from_sec1(bytes: &[u8], outer_curve: Option<&'static Curve>) -> Result<Self, Error> {
         let key = ec_key::read(bytes)?;
-        let curve = outer.or(key.curve).ok_or(Error::InvalidKey)?;
-        if key.curve.is_some_and(|inner| inner != curve) {
+        let curve = outer_curve.or(key.curve).ok_or(Error::InvalidKey)?;
+        if key.curve.is_some_and(|inner_curve| inner_curve != curve) {
             return Err(Error::Mismatch);
         }
 

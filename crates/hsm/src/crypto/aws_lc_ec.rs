@@ -183,7 +183,8 @@ impl AwsLcCurve {
         if written == bytes.len() { Some(bytes) } else { None }
     }
 
-    /// Verifies the ECDSA signature (r, s) of `hash` against an uncompressed public point.
+    /// Verifies the ECDSA signature (r, s) of `hash` against an uncompressed public point. Returns
+    /// `Some` only if the signature is valid.
     pub fn verify(self, point: &[u8], hash: &[u8], r: &[u8], s: &[u8]) -> Option<()> {
         let key = self.key()?;
         let point = self.point(point)?;
@@ -240,11 +241,12 @@ impl EcKey {
         let point = self.curve.point(point)?;
         let mut shared = Zeroizing::new(vec![0; self.curve.length]);
 
+        let no_kdf = None;
         let length = shared.len();
         let output = shared.as_mut_ptr().cast();
         // SAFETY: the point and the key are valid, and `output` is valid for `length` bytes.
         let written =
-            unsafe { ECDH_compute_key(output, length, point.get(), self.key.get(), None) };
+            unsafe { ECDH_compute_key(output, length, point.get(), self.key.get(), no_kdf) };
 
         if usize::try_from(written) == Ok(length) { Some(shared) } else { None }
     }

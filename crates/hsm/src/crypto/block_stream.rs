@@ -68,11 +68,10 @@ impl BlockStream {
         })
     }
 
-    /// Returns the output length for the next part of the input, whose length in bytes is `more`.
-    /// The result is exact, except for the last part of a padded decryption, where it is an upper
-    /// bound.
-    pub fn max_output(&self, more: usize, is_last: bool) -> usize {
-        let input_length = self.buffer.len() + more;
+    /// Returns the output length for the next part of the input, in bytes. The result is exact,
+    /// except for the last part of a padded decryption, where it is an upper bound.
+    pub fn max_output(&self, part_length: usize, is_last: bool) -> usize {
+        let input_length = self.buffer.len() + part_length;
         let leftover = input_length % self.block_size;
         let aligned_length = input_length - leftover;
         if !self.is_padded {
@@ -110,22 +109,31 @@ impl BlockStream {
     /// Finishes the operation, and returns the remaining output.
     pub fn finish(mut self) -> Result<Zeroizing<Vec<u8>>, Error> {
         let mut last_block = std::mem::take(&mut self.buffer);
-        if self.is_padded && self.direction == Direction::Encrypt {
-            let length = last_block.len();
-            last_block.resize(self.block_size, 0);
-            Pkcs7::raw_pad(&mut last_block, length);
+        if !self.is_padded {
+            // `update` has processed every whole block, so anything left is a partial one.
+            return if last_block.is_empty() {
+                Ok(last_block)
+            } else {
+                Err(Error::PlaintextLength)
+            };
         }
 
-        let has_partial_block = !last_block.len().is_multiple_of(self.block_size);
-        let lacks_padding = self.is_padded && last_block.is_empty();
-        if has_partial_block || lacks_padding {
-            return Err(Error::PlaintextLength);
-        }
-
-        (self.process)(&mut last_block);
-        if self.is_padded && self.direction == Direction::Decrypt {
-            let length = Pkcs7::raw_unpad(&last_block).map_err(|_| Error::Unwrap)?.len();
-            last_block.truncate(length);
+        match self.direction {
+            Direction::Encrypt => {
+                let data_length = last_block.len();
+                last_block.resize(self.block_size, 0);
+                Pkcs7::raw_pad(&mut last_block, data_length);
+                (self.process)(&mut last_block);
+            }
+            Direction::Decrypt => {
+                // `update` held back the block that contains the padding.
+                if last_block.len() != self.block_size {
+                    return Err(Error::PlaintextLength);
+                }
+                (self.process)(&mut last_block);
+                let data_length = Pkcs7::raw_unpad(&last_block).map_err(|_| Error::Unwrap)?.len();
+                last_block.truncate(data_length);
+            }
         }
         Ok(last_block)
     }
@@ -141,6 +149,7 @@ fn counter_capacity(block: &[u8], bits: u32) -> Result<u128, Error> {
             let blocks_left = counter_limit - counter;
             Ok(blocks_left.saturating_mul(AES_BLOCK_SIZE as u128))
         }
+        // A counter that fills the whole block is treated as unlimited.
         128 => Ok(u128::MAX),
         _ => Err(Error::WrapParameters),
     }

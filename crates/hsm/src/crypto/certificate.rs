@@ -158,6 +158,7 @@ fn signature_mechanism(certificate: &Certificate) -> Option<Mechanism> {
 
 /// Derives a positive serial number from a hash of the names and the public key.
 fn serial(statement: &Statement<'_>, issuer: &Issuer<'_>) -> Result<SerialNumber, Error> {
+    // The zero bytes separate the fields.
     let hash = Sha256::new()
         .chain_update(issuer.name)
         .chain_update([0])
@@ -199,27 +200,31 @@ impl BuilderProfile for CertificateProfile {
         self.subject.clone()
     }
 
+    /// Returns the basic constraints, the key usage, and the subject's and issuer's key IDs.
     fn build_extensions(
         &self,
-        holder: SubjectPublicKeyInfoRef<'_>,
-        issuer: SubjectPublicKeyInfoRef<'_>,
+        subject_key: SubjectPublicKeyInfoRef<'_>,
+        issuer_key: SubjectPublicKeyInfoRef<'_>,
         certificate: &TbsCertificate,
     ) -> x509_cert::builder::Result<Vec<Extension>> {
-        let usage: FlagSet<KeyUsages> = match self.authority {
-            Some(_) => KeyUsages::KeyCertSign | KeyUsages::CRLSign,
-            None => KeyUsages::DigitalSignature.into(),
+        // Only a CA has a path length constraint.
+        let path_len_constraint = self.authority;
+        let is_ca = path_len_constraint.is_some();
+        let constraints = BasicConstraints { ca: is_ca, path_len_constraint };
+        let usage: FlagSet<KeyUsages> = if is_ca {
+            KeyUsages::KeyCertSign | KeyUsages::CRLSign
+        } else {
+            KeyUsages::DigitalSignature.into()
         };
-        let constraints =
-            BasicConstraints { ca: self.authority.is_some(), path_len_constraint: self.authority };
 
         let subject = certificate.subject();
         let mut extensions: Vec<Extension> = Vec::new();
         extensions.push(constraints.to_extension(subject, &extensions)?);
         extensions.push(KeyUsage(usage).to_extension(subject, &extensions)?);
 
-        let subject_id = SubjectKeyIdentifier::try_from(holder)?;
+        let subject_id = SubjectKeyIdentifier::try_from(subject_key)?;
         extensions.push(subject_id.to_extension(subject, &extensions)?);
-        let authority_id = AuthorityKeyIdentifier::try_from(issuer)?;
+        let authority_id = AuthorityKeyIdentifier::try_from(issuer_key)?;
         extensions.push(authority_id.to_extension(subject, &extensions)?);
         Ok(extensions)
     }

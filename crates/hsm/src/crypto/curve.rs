@@ -181,6 +181,7 @@ impl Curve {
         let compressed = [&[compressed_prefix], x].concat();
         let point = self.decompress(&compressed)?;
 
+        // Skip the prefix byte.
         let computed_coordinates = &point[1..];
         if computed_coordinates == coordinates { Ok(point) } else { Err(Error::InvalidPoint) }
     }

@@ -106,15 +106,9 @@ pub fn private_key_info(
     secret: &[u8],
     point: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let key_der = if curve.is_edwards() {
-        OctetStringRef::new(secret).and_then(|secret| secret.to_der())
-    } else {
-        sec1::EcPrivateKey { private_key: secret, parameters: None, public_key: Some(point) }
-            .to_der()
-    };
-    let key_der = Zeroizing::new(key_der.map_err(|_| Error::Encoding)?);
+    let key_der = Zeroizing::new(inner_key_der(curve, secret, point).map_err(|_| Error::Encoding)?);
 
-    let algorithm = algorithm(curve);
+    let algorithm = algorithm_identifier(curve);
     let algorithm_ref = AlgorithmIdentifierRef {
         oid: algorithm.oid,
         parameters: algorithm.parameters.as_ref().map(Into::into),
@@ -125,19 +119,27 @@ pub fn private_key_info(
     Ok(Zeroizing::new(info.to_der().map_err(|_| Error::Encoding)?))
 }
 
+/// Encodes the key that PKCS#8 encloses: Ed25519's seed, or a SEC 1 ECPrivateKey.
+fn inner_key_der(curve: &Curve, secret: &[u8], point: &[u8]) -> der::Result<Vec<u8>> {
+    if curve.is_edwards() {
+        return OctetStringRef::new(secret)?.to_der();
+    }
+    sec1::EcPrivateKey { private_key: secret, parameters: None, public_key: Some(point) }.to_der()
+}
+
 /// Writes an uncompressed point on a named curve as DER SubjectPublicKeyInfo.
 ///
 /// # Errors
 /// [`Error::Encoding`] if a length is too large for DER.
 pub fn subject_public_key_info(curve: &Curve, point: &[u8]) -> Result<Vec<u8>, Error> {
-    let algorithm = algorithm(curve);
+    let algorithm = algorithm_identifier(curve);
     let subject_public_key = BitStringRef::from_bytes(point).map_err(|_| Error::Encoding)?;
     SubjectPublicKeyInfo { algorithm, subject_public_key }.to_der().map_err(|_| Error::Encoding)
 }
 
 /// The AlgorithmIdentifier for keys on `curve`: id-ecPublicKey with the curve as its parameter, or
 /// Ed25519's own OID.
-fn algorithm(curve: &Curve) -> AlgorithmIdentifier<Any> {
+fn algorithm_identifier(curve: &Curve) -> AlgorithmIdentifier<Any> {
     let name = curve.object_identifier;
     if curve.is_edwards() {
         return AlgorithmIdentifier { oid: name, parameters: None };

@@ -53,6 +53,7 @@ pub fn rsa(modulus: &[u8], exponent: &[u8], handle: u64) -> Result<String, Error
 /// [`Error::Encoding`] if the point is too short for its scalar to hold a handle. The point isn't
 /// validated.
 pub fn ec(curve: &Curve, point: &[u8], handle: u64) -> Result<String, Error> {
+    // The point consists of a prefix byte and two coordinates.
     let coordinate_length = point.len().saturating_sub(1) / 2;
     let scalar = fake_value(coordinate_length.next_multiple_of(8), EC_OFFSET, handle)?;
 

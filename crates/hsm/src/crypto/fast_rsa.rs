@@ -29,6 +29,7 @@ pub(super) fn verify(public_key: &[u8], scheme: HashScheme, hash: &[u8], signatu
     }
 
     let algorithm = input.digest.algorithm();
+    // `Rsa2048` is the minimum key size here.
     let Some(parameters) = RsaParameters::get(input.padding, algorithm, KeySize::Rsa2048) else {
         return false;
     };
@@ -50,6 +51,7 @@ fn signature_input(scheme: HashScheme, hash: &[u8]) -> Option<SignatureInput> {
         HashScheme::Pkcs1 => {
             let (algorithm, bare_hash) = parse_digest_info(hash)?;
             let digest = Digest::import_less_safe(bare_hash, algorithm.function()).ok()?;
+            // A placeholder, because PKCS#1 v1.5 has no salt.
             let salt = RsaPssSaltLength::Digest;
             Some(SignatureInput { padding: RsaSignaturePadding::PKCS1, salt, digest })
         }

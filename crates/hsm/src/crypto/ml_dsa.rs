@@ -79,6 +79,8 @@ impl ParameterSet {
     /// [`Error::Encoding`], but never in practice.
     pub fn generate(self, random: &mut dyn CryptoRng) -> Result<PrivateKey, Error> {
         let pair = for_set!(self, generate(random))?;
+        // An ML-DSA key is stored as a DSA key. The modulus fields hold its raw public key and the
+        // number of its parameter set (44, 65 or 87).
         let public = PublicKey {
             algorithm: Algorithm::Dsa,
             modulus: pair.raw_public_key,

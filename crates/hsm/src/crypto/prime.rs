@@ -138,7 +138,7 @@ impl PrimeCurve {
     }
 }
 
-/// Signs with a random nonce, as in FIPS 186-4 appendix B.5.
+/// Signs with a random nonce, as in FIPS 186-4 appendix B.5. Returns r and s, big-endian.
 fn sign_prehash<C: PrimeOrder>(
     secret: &[u8],
     hash: &[u8],
@@ -163,8 +163,8 @@ fn sign_prehash<C: PrimeOrder>(
             continue;
         }
 
-        // Both (r, s) and (r, -s) are valid signatures. On secp256k1, which sets `NORMALIZE_S`, the
-        // `ecdsa` crate requires the lower s. kmu's signatures can have either, chosen at random.
+        // Both (r, s) and (r, -s) are valid signatures. On secp256k1, the curve that sets
+        // `NORMALIZE_S`, kmu picks the higher or lower s at random instead of always the lower.
         if C::NORMALIZE_S {
             let wants_high_s = random.next_u32() & 1 == 1;
             if bool::from(s.is_high()) != wants_high_s {

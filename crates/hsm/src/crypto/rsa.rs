@@ -78,6 +78,7 @@ pub(super) fn generate_weak(
 /// an RSA key of 1024 to 4096 bits, or its numbers contradict each other.
 pub fn from_pkcs1(private_key: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
     let Ok(fields) = numbers::read::<PKCS1_FIELDS>(private_key) else {
+        // A multi-prime key ends up here, because it has an extra field.
         return match version(private_key) {
             Ok(MULTI_PRIME_VERSION) => Err(Error::SeveralPrimes),
             _ => Err(Error::InvalidKey),
@@ -105,17 +106,17 @@ pub fn from_pkcs1(private_key: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
 }
 
 /// Builds a PKCS#8 key from its big-endian components, recovering the primes if they are missing.
-/// `others` holds the optional CRT exponents and coefficient.
+/// `crt_values` holds the optional CRT exponents and coefficient.
 ///
 /// # Errors
 /// [`Error::InvalidKey`] if the result isn't an RSA key of 1024 to 4096 bits, and
-/// [`Error::Mismatch`] if `others` is inconsistent with the key.
+/// [`Error::Mismatch`] if `crt_values` is inconsistent with the key.
 pub fn private_key_from(
     modulus: &[u8],
     public_exponent: &[u8],
     private_exponent: &[u8],
     primes: &[&[u8]],
-    others: [Option<&[u8]>; 3],
+    crt_values: [Option<&[u8]>; 3],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
     check_modulus(strip_leading_zeros(modulus))?;
 
@@ -130,7 +131,7 @@ pub fn private_key_from(
     .map_err(|_| Error::InvalidKey)?;
     let pkcs1 = key.to_pkcs1_der().map_err(|_| Error::Encoding)?;
 
-    check_crt_values(pkcs1.as_bytes(), others)?;
+    check_crt_values(pkcs1.as_bytes(), crt_values)?;
     from_pkcs1(pkcs1.as_bytes())
 }
 

@@ -170,21 +170,22 @@ impl EcSigner {
     }
 
     /// Advances `random` by signing `hash` repeatedly until a signature has the maximum length. The
-    /// signatures are discarded. `length` is the length of the one that the caller just made.
+    /// signatures are discarded. `signature_length` starts as that of the caller's own signature.
     ///
     /// Keys generated later draw from the same generator. A seed must give the same keys in every
     /// version of kmu, so the amount of randomness that signing consumes must not change.
     fn advance_generator(
         &self,
-        mut length: usize,
+        mut signature_length: usize,
         hash: &[u8],
         random: &mut dyn CryptoRng,
     ) -> Result<(), Error> {
+        // The caller's signature counts as the first attempt.
         for _ in 1..MAX_ATTEMPTS {
-            if length >= padded_length(self.curve) {
+            if signature_length >= padded_length(self.curve) {
                 break;
             }
-            length = self.sign_as_der(hash, random)?.len();
+            signature_length = self.sign_as_der(hash, random)?.len();
         }
         Ok(())
     }

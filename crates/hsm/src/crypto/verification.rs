@@ -36,6 +36,7 @@ impl Engine {
 
         let key = PublicKey::from_der(public_key)?;
         let curve = key.curve().ok_or(Error::InvalidKey)?;
+        // An EC key stores its public point in `modulus`.
         let point = &key.modulus;
         if curve.is_edwards() {
             // Ed25519 signs the message itself, whichever ECDSA mechanism was chosen.
@@ -68,14 +69,19 @@ impl Engine {
 
         let key = PublicKey::from_der(public_key)?;
         let curve = key.curve().ok_or(Error::InvalidKey)?;
+        // An EC key stores its public point in `modulus`.
         let point = &key.modulus;
-        let needs_edwards = scheme == HashScheme::Ed25519ph;
-        if curve.is_edwards() != needs_edwards {
-            return Err(Error::InvalidKey);
+
+        if scheme == HashScheme::Ed25519ph {
+            if !curve.is_edwards() {
+                return Err(Error::InvalidKey);
+            }
+            return Ok(ed25519::verify_hash(point, hash, signature));
         }
 
-        if needs_edwards {
-            return Ok(ed25519::verify_hash(point, hash, signature));
+        // The remaining scheme is ECDSA, whose signature is r followed by s.
+        if curve.is_edwards() {
+            return Err(Error::InvalidKey);
         }
 
         if signature.len() != 2 * curve.scalar_length() {
@@ -137,6 +143,7 @@ fn has_signature_padding(key: &rsa::PublicKey, signature: &[u8]) -> bool {
         return false;
     }
 
+    // `rsa_encrypt` is the raw public key operation, which also reverses signing.
     let Ok(decrypted) = rsa::hazmat::rsa_encrypt(key, &number) else { return false };
     let bytes = decrypted.to_be_bytes();
     // The integer is padded to whole limbs, so it may be longer than the modulus.

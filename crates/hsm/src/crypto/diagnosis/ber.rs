@@ -25,15 +25,19 @@ impl<'a> Value<'a> {
     /// Reads the value at the start of `bytes`. One of indefinite length must fill them.
     pub fn read(bytes: &'a [u8]) -> Option<Self> {
         let (&[tag, length_byte], body) = bytes.split_first_chunk()?;
+        // Short form: the byte is the length itself.
         if length_byte < LONG_FORM {
             let (content, rest) = body.split_at_checked(length_byte.into())?;
             return Some(Self { tag, content, rest, has_shortest_length: true });
         }
+
+        // Indefinite form: a marker ends the content.
         if length_byte == LONG_FORM {
             let content = body.strip_suffix(&END_OF_CONTENTS)?;
             return Some(Self { tag, content, rest: &[], has_shortest_length: false });
         }
 
+        // Long form: the byte's low bits count the base-256 digits of the length, which follow.
         let (digits, body) = body.split_at_checked((length_byte - LONG_FORM).into())?;
         let mut length: usize = 0;
         for digit in digits {
@@ -41,6 +45,7 @@ impl<'a> Value<'a> {
         }
 
         let (content, rest) = body.split_at_checked(length)?;
+        // The encoding is longer than necessary if the short form would do, or a zero leads it.
         let has_shortest_length = length >= usize::from(LONG_FORM) && !digits.starts_with(&[0]);
         Some(Self { tag, content, rest, has_shortest_length })
     }

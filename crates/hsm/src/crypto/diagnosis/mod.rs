@@ -49,13 +49,13 @@ pub enum Cause {
 /// Explains why [`pem::read_private_key`] rejected `text`.
 #[must_use]
 pub fn of_private_pem(text: &[u8]) -> Option<Cause> {
-    of_pem(text, &pem::PRIVATE_LABELS)
+    diagnose_pem(text, &pem::PRIVATE_LABELS)
 }
 
 /// Explains why [`pem::read_public_key`] rejected `text`.
 #[must_use]
 pub fn of_public_pem(text: &[u8]) -> Option<Cause> {
-    of_pem(text, &pem::PUBLIC_LABELS)
+    diagnose_pem(text, &pem::PUBLIC_LABELS)
 }
 
 /// Whether `text` is an OpenSSH private key of a type that `ssh-keygen` can write as PKCS#8.
@@ -89,7 +89,7 @@ pub(crate) fn explain_unwrapped(data: &[u8], error: Error) -> String {
     if !padding.is_empty() {
         return explain_padding(padding, data.len() - padding.len());
     }
-    match of_key(&key) {
+    match diagnose_key(&key) {
         Some(cause) => cause.to_string(),
         None => error.to_string(),
     }
@@ -123,26 +123,30 @@ fn explain_padding(padding: &[u8], key_length: usize) -> String {
     }
 }
 
-fn of_pem(text: &[u8], labels: &[&str]) -> Option<Cause> {
+/// Returns why the key in a PEM block with one of `labels` is unusable, if the cause is known.
+fn diagnose_pem(text: &[u8], labels: &[&str]) -> Option<Cause> {
     let (label, der) = pem::block(text, labels).ok()?;
     let key = Outline::read(&der)?;
     if label != key.structure.pem_label() {
         return Some(Cause::WrongLabel(key.structure));
     }
     if key.structure == Structure::EncryptedPkcs8 {
+        // An encrypted key can't be examined any further.
         return None;
     }
-    of_key(&key)
+    diagnose_key(&key)
 }
 
-fn of_key(key: &Outline<'_>) -> Option<Cause> {
+/// Returns why a key is unusable: its algorithm, numbers or encoding. `None` if all look fine.
+fn diagnose_key(key: &Outline<'_>) -> Option<Cause> {
     if key.has_algorithm(RSA_PSS) {
         return Some(Cause::RsaPss);
     }
 
+    // PKCS#8 and SubjectPublicKeyInfo are envelopes around the structure that has the numbers.
     let inner_key = key.inner_key();
     let bare_key = inner_key.as_ref().unwrap_or(key);
-    if let Some(cause) = of_numbers(bare_key) {
+    if let Some(cause) = diagnose_numbers(bare_key) {
         return Some(cause);
     }
 
@@ -151,19 +155,20 @@ fn of_key(key: &Outline<'_>) -> Option<Cause> {
 }
 
 /// Looks for a number of an unsupported size, or a key handle in place of the secret.
-fn of_numbers(key: &Outline<'_>) -> Option<Cause> {
+fn diagnose_numbers(key: &Outline<'_>) -> Option<Cause> {
+    // In PKCS#8 and SubjectPublicKeyInfo, DSA's p and q are parameters of the algorithm.
     if key.has_algorithm(DSA) {
         let [_oid, parameters] = key.algorithm()?[..] else { return None };
         let [p, q, _g] = parameters.fields()?[..] else { return None };
-        return of_dsa_size(&p, &q);
+        return diagnose_dsa_size(&p, &q);
     }
 
     match (key.structure, &key.fields[..]) {
-        (Structure::RsaPublicKey, [modulus, exponent]) => of_rsa_size(modulus, exponent),
+        (Structure::RsaPublicKey, [modulus, exponent]) => diagnose_rsa_size(modulus, exponent),
         (Structure::RsaPrivateKey, [_version, modulus, exponent, ..]) => {
-            of_rsa_size(modulus, exponent)
+            diagnose_rsa_size(modulus, exponent)
         }
-        (Structure::DsaPrivateKey, [_version, p, q, ..]) => of_dsa_size(p, q),
+        (Structure::DsaPrivateKey, [_version, p, q, ..]) => diagnose_dsa_size(p, q),
         (Structure::EcPrivateKey, [_version, scalar, ..]) => {
             fake_pem::ec_handle(scalar.content).map(Cause::FakeKey)
         }
@@ -171,7 +176,7 @@ fn of_numbers(key: &Outline<'_>) -> Option<Cause> {
     }
 }
 
-fn of_rsa_size(modulus: &Value<'_>, exponent: &Value<'_>) -> Option<Cause> {
+fn diagnose_rsa_size(modulus: &Value<'_>, exponent: &Value<'_>) -> Option<Cause> {
     let modulus_bits = bits(modulus) as usize;
     if !(PublicKey::MIN_SIZE..=rsa::MAX_MODULUS_BITS).contains(&modulus_bits) {
         return Some(Cause::RsaSize(modulus_bits));
@@ -182,7 +187,7 @@ fn of_rsa_size(modulus: &Value<'_>, exponent: &Value<'_>) -> Option<Cause> {
     None
 }
 
-fn of_dsa_size(p: &Value<'_>, q: &Value<'_>) -> Option<Cause> {
+fn diagnose_dsa_size(p: &Value<'_>, q: &Value<'_>) -> Option<Cause> {
     let p_bits = bits(p);
     let q_bits = bits(q);
     if dsa::SIZES.contains(&(p_bits, q_bits)) {

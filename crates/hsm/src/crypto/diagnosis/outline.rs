@@ -56,6 +56,7 @@ pub struct Outline<'a> {
 }
 
 impl<'a> Outline<'a> {
+    /// Recognizes a key's structure by the tags of its top-level fields.
     pub fn read(der: &'a [u8]) -> Option<Self> {
         let sequence = Value::read(der)?;
         let fields = sequence.fields()?;
@@ -67,7 +68,9 @@ impl<'a> Outline<'a> {
             [INTEGER, OCTET_STRING, ..] => Structure::EcPrivateKey,
             [SEQUENCE, BIT_STRING] => Structure::PublicKeyInfo,
             [INTEGER, INTEGER] => Structure::RsaPublicKey,
+            // The version, p, q, g, y and x.
             _ if tags == [INTEGER; 6] => Structure::DsaPrivateKey,
+            // The version, n, e, d, two primes and three CRT values. More primes may follow.
             _ if tags.starts_with(&[INTEGER; 9]) => Structure::RsaPrivateKey,
             _ => return None,
         };

@@ -68,6 +68,7 @@ pub fn read_private(info: &PrivateKeyInfoRef<'_>) -> Result<Private, Error> {
         return Err(Error::InvalidSecret);
     }
 
+    // The public value is y = g^x mod p.
     let y = power(components.g(), &x, components.p());
     let public = VerifyingKey::from_components(components, y).map_err(|_| Error::InvalidSecret)?;
     let key =

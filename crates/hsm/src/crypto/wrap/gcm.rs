@@ -28,6 +28,7 @@ pub(in crate::crypto) fn wrap(
 ) -> Result<Vec<u8>, Error> {
     let tag_length = tag_length(parameters)?;
     let iv = parameters.initialization_vector.ok_or(Error::WrapParameters)?;
+    // Both implementations below encrypt `blob` in place.
     let mut blob = Vec::with_capacity(plaintext.len() + FULL_TAG_LENGTH);
     blob.extend_from_slice(plaintext);
 
@@ -39,6 +40,7 @@ pub(in crate::crypto) fn wrap(
         return Ok(blob);
     }
 
+    // Fall back to the portable implementation, which supports other IV and tag lengths.
     let tag = encrypt(key, iv, parameters.additional_data, &mut blob)?;
     blob.extend_from_slice(&tag[..tag_length]);
     Ok(blob)
@@ -62,6 +64,7 @@ pub(in crate::crypto) fn unwrap(
         return Ok(plaintext);
     }
 
+    // Fall back to the portable implementation, which supports other IV and tag lengths.
     let (ciphertext, tag) = blob.split_at(ciphertext_length);
     decrypt(key, iv, parameters.additional_data, ciphertext, tag)
 }
@@ -154,6 +157,7 @@ fn encrypt(key: &[u8], iv: &[u8], additional_data: &[u8], buffer: &mut [u8]) -> 
     })
 }
 
+/// Encrypts `buffer` in place with an IV of `N` bytes, and returns the full-length tag.
 fn encrypt_with<C, N>(
     cipher: C,
     iv: &[u8],

@@ -142,7 +142,7 @@ pub(in crate::crypto) fn unwrap_pkcs1(
     blob: &[u8],
     random: &mut dyn CryptoRng,
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let message = decrypt(&private_key(key)?, blob, random)?;
+    let message = decrypt_raw(&private_key(key)?, blob, random)?;
 
     // The message is `00 02 || nonzero padding || 00 || plaintext`.
     let rest = message.strip_prefix(&[0x00, 0x02]).ok_or(Error::Unwrap)?;
@@ -155,7 +155,7 @@ pub(in crate::crypto) fn unwrap_pkcs1(
 
 /// Decrypts a blob to its encoded message, which is as long as the modulus and includes the
 /// padding.
-fn decrypt(
+fn decrypt_raw(
     key: &PrivateKey,
     blob: &[u8],
     random: &mut dyn CryptoRng,
@@ -175,6 +175,7 @@ fn decrypt(
     Ok(Zeroizing::new(message[start..].to_vec()))
 }
 
+/// Decrypts a blob and removes its OAEP padding.
 fn decrypt_oaep(
     key: &PrivateKey,
     oaep: OaepParameters<'_>,
@@ -182,8 +183,8 @@ fn decrypt_oaep(
     random: &mut dyn CryptoRng,
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
     // The rsa crate doesn't check the first octet, which must be zero (RFC 8017, section 7.1.2,
-    // step 3.g).
-    if decrypt(key, blob, random)?.first() != Some(&0) {
+    // step 3.g). Checking it takes a separate decryption that keeps the padding.
+    if decrypt_raw(key, blob, random)?.first() != Some(&0) {
         return Err(Error::Unwrap);
     }
 
