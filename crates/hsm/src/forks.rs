@@ -108,6 +108,7 @@ pub fn waiting<T>(wait: impl FnOnce() -> T) -> T {
         }
     }
 
+    // Only a working thread holds up forks, so any other can simply wait.
     if THREAD.get() != ThreadState::Working {
         return wait();
     }
@@ -183,11 +184,13 @@ pub fn watch() {
 /// Returns the current process ID, which is cached once `watch` has been called.
 #[must_use]
 pub fn process() -> u32 {
+    // 0 means that nothing is cached.
     let cached_pid = CACHED_PID.load(Ordering::Relaxed);
     if cached_pid != 0 {
         return cached_pid;
     }
 
+    // Don't cache without the fork handlers, because a child would keep its parent's ID.
     if !HAS_FORK_HANDLERS.load(Ordering::Relaxed) {
         return std::process::id();
     }

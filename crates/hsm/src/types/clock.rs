@@ -23,14 +23,19 @@ const ALWAYS_ON: ClockId = ClockId::CLOCK_MONOTONIC;
 
 /// The current instant. Unlike [`Instant::now`], it includes time spent suspended.
 pub(crate) fn instant() -> Instant {
-    static START: LazyLock<(Instant, Option<Duration>)> =
-        LazyLock::new(|| (Instant::now(), uptime()));
-    let (start, uptime_at_start) = *START;
+    /// Simultaneous readings of both clocks, taken at the first call.
+    struct Start {
+        instant: Instant,
+        uptime: Option<Duration>,
+    }
+    static START: LazyLock<Start> =
+        LazyLock::new(|| Start { instant: Instant::now(), uptime: uptime() });
 
-    if let Some(uptime_at_start) = uptime_at_start
+    // The uptime keeps counting while the machine is suspended.
+    if let Some(uptime_at_start) = START.uptime
         && let Some(uptime_now) = uptime()
     {
-        return start + uptime_now.saturating_sub(uptime_at_start);
+        return START.instant + uptime_now.saturating_sub(uptime_at_start);
     }
 
     // The `ALWAYS_ON` clock can't be read.

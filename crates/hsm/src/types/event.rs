@@ -144,6 +144,7 @@ impl Event {
     /// Parses a stored event. Returns `None` if it is unrecognized, such as one from a later
     /// version.
     pub fn decode(text: &str) -> Option<Self> {
+        // The eighth and last field is the name, which may contain spaces.
         let fields: Vec<_> = text.splitn(8, ' ').collect();
         let [action, code, session, node, nodes, first, second, name] = fields[..] else {
             return None;

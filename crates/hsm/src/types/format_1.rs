@@ -16,7 +16,8 @@ pub const BEGINNING: &[u8] = &[0, 0, 0, 4];
 pub fn decode(content: &[u8]) -> Option<OpenKey> {
     let mut fields = FieldReader { rest: content };
 
-    // The fields are read in the order in which they are stored.
+    // The fields are read in the order in which they are stored. This format has no handle,
+    // creation time or other attributes, so those are left zero or empty.
     let [class, key_type, m_value, token] = fields.array()?;
     let key = Key {
         handle: Handle(0),
@@ -48,7 +49,7 @@ pub fn decode(content: &[u8]) -> Option<OpenKey> {
 /// Builds the associated data for a key's encrypted material from the other columns in its row.
 pub fn seal_context(key: &Key) -> Vec<u8> {
     let shared_with: Vec<u8> = key.shared_with.iter().flat_map(|user| user.to_be_bytes()).collect();
-    let numbers = [
+    let fixed_size_fields = [
         &key.handle.0.to_be_bytes()[..],
         &[key.class.number(), key.key_type.number(), key.m_value, u8::from(key.token)],
         &key.owner.to_be_bytes(),
@@ -59,7 +60,7 @@ pub fn seal_context(key: &Key) -> Vec<u8> {
         &key.created.to_be_bytes(),
     ];
     let parts = [
-        &numbers.concat(),
+        &fixed_size_fields.concat(),
         key.label.as_str().as_bytes(),
         key.id.as_bytes(),
         &shared_with,

@@ -46,8 +46,11 @@ macro_rules! reasons {
 
             /// Returns the first variant whose message fits `text`, with its fields parsed.
             fn parse(text: &str) -> Option<Self> {
+                // This expands to one `if` per variant, which extracts the text at the placeholders
+                // of its message, `$text`, and parses it. A variant has either a single unnamed
+                // `$value`, named `$field`s, or no data.
                 $(
-                    if let Some([$($value)? $($($field),*)?]) = fields($text, text)
+                    if let Some([$($value)? $($($field),*)?]) = extract_fields($text, text)
                         $(&& let Some($value) = ReasonField::parse($value))?
                         $($(&& let Ok($field) = $field.parse())*)?
                     {
@@ -146,7 +149,10 @@ impl From<Reason> for Refusal {
 
 /// Returns the parts of `text` that correspond to the `{}` placeholders in `template`, or `None` if
 /// `text` doesn't fit. For example, `key {} is locked` and `key 6 is locked` give `["6"]`.
-fn fields<'a, const COUNT: usize>(template: &str, text: &'a str) -> Option<[&'a str; COUNT]> {
+fn extract_fields<'a, const COUNT: usize>(
+    template: &str,
+    text: &'a str,
+) -> Option<[&'a str; COUNT]> {
     let mut literals = template.split("{}");
     let mut rest = text.strip_prefix(literals.next()?)?;
 

@@ -105,32 +105,32 @@ pub fn decode(record: &[u8]) -> Option<OpenKey> {
         return format_1::decode(record);
     }
 
-    let mut attributes = attributes(record)?;
-    let mut take = |attribute: AttributeNumber| attributes.remove(&attribute);
-    let key = Key {
-        handle: Handle(number(take(HANDLE)?)?),
-        class: Class::from_number(number(take(CLASS)?)?)?,
-        key_type: KeyType::from_number(number(take(KEY_TYPE)?)?)?,
+    let mut unread = attributes(record)?;
+    let mut take = |attribute: AttributeNumber| unread.remove(&attribute);
+    let mut key = Key {
+        handle: Handle(decode_number(take(HANDLE)?)?),
+        class: Class::from_number(decode_number(take(CLASS)?)?)?,
+        key_type: KeyType::from_number(decode_number(take(KEY_TYPE)?)?)?,
         label: Label::new(std::str::from_utf8(take(LABEL)?).ok()?).ok()?,
         id: KeyId::new(take(ID)?).ok()?,
-        owner: number(take(OWNER)?)?,
+        owner: decode_number(take(OWNER)?)?,
         shared_with: decode_user_ids(take(SHARED_WITH)?)?,
-        m_value: number(take(M_VALUE)?)?,
-        token: number::<u8>(take(TOKEN)?)? == 1,
-        booleans: Booleans::from_bits(number(take(BOOLEANS)?)?),
-        value_length: number(take(VALUE_LENGTH)?)?,
+        m_value: decode_number(take(M_VALUE)?)?,
+        token: decode_number::<u8>(take(TOKEN)?)? == 1,
+        booleans: Booleans::from_bits(decode_number(take(BOOLEANS)?)?),
+        value_length: decode_number(take(VALUE_LENGTH)?)?,
         check_value: CheckValue::try_from(take(CHECK_VALUE)?).ok()?,
         modulus: take(MODULUS)?.to_vec(),
-        modulus_bits: number(take(MODULUS_BITS)?)?,
+        modulus_bits: decode_number(take(MODULUS_BITS)?)?,
         public_exponent: take(PUBLIC_EXPONENT)?.to_vec(),
-        created: number(take(CREATED)?)?,
+        created: decode_number(take(CREATED)?)?,
         others: Vec::new(),
     };
     let material = Zeroizing::new(take(MATERIAL)?.to_vec());
 
     // Preserve the attributes that have no field of their own.
-    let others = attributes.into_iter().map(|(attribute, value)| (attribute, value.to_vec()));
-    Some(OpenKey { key: Key { others: others.collect(), ..key }, material })
+    key.others = unread.into_iter().map(|(attribute, value)| (attribute, value.to_vec())).collect();
+    Some(OpenKey { key, material })
 }
 
 /// Decodes a list of attributes. Returns `None` if it is truncated or repeats an attribute.
@@ -151,7 +151,7 @@ pub(crate) fn attributes(mut record: &[u8]) -> Option<BTreeMap<AttributeNumber, 
     Some(attributes)
 }
 
-fn number<T: TryFrom<u64>>(value: &[u8]) -> Option<T> {
+fn decode_number<T: TryFrom<u64>>(value: &[u8]) -> Option<T> {
     u64::from_be_bytes(value.try_into().ok()?).try_into().ok()
 }
 

@@ -119,11 +119,12 @@ impl Token {
     /// Serializes the token and appends its HMAC.
     #[must_use]
     pub fn encode(&self, cluster_key: &SealingKey) -> Vec<u8> {
+        let padding = [0; 4];
         let mut record = [
             &FORMAT[..],
             &[self.service.number()],
             &self.requester.to_be_bytes(),
-            &[0; 4],
+            &padding,
             &self.key.0.to_be_bytes(),
             &self.created.to_be_bytes(),
             &self.session,
