@@ -9,13 +9,15 @@ use kmu_hsm::crypto::signature::Hash;
 use kmu_hsm::crypto::wrap;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::{Class, KeyType, ML_DSA};
+use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
-use kmu_hsm::{BareKey, HsmType, KeyTemplate, Status, WrapKey, WrapMechanism};
+use kmu_hsm::{Admitted, BareKey, HsmType, KeyTemplate, Status, WrapKey, WrapMechanism};
+use zeroize::Zeroizing;
 
-use super::clusters::{client, request};
+use super::clusters::{read_client, request};
 use super::error::{Error, ErrorKind, Result};
 use super::keys::{secret_length, write_by_handle};
-use super::signatures::hash;
+use super::signatures::read_hash;
 use super::template::AttributeList;
 use super::wire::{Decoder, Encoder, malformed};
 
@@ -57,7 +59,7 @@ struct OaepHashes {
 
 impl OaepHashes {
     fn read(input: &mut Decoder<'_>) -> Result<Self> {
-        Ok(Self { hash: hash(input)?, mask: hash(input)? })
+        Ok(Self { hash: read_hash(input)?, mask: read_hash(input)? })
     }
 
     fn scheme(&self, label: Vec<u8>) -> Result<CipherScheme> {
@@ -68,7 +70,7 @@ impl OaepHashes {
 }
 
 /// Reads a cipher scheme. For OAEP, the additional data field holds the label.
-fn scheme(input: &mut Decoder<'_>, direction: Direction) -> Result<CipherScheme> {
+fn read_scheme(input: &mut Decoder<'_>, direction: Direction) -> Result<CipherScheme> {
     let mode = input.byte()?;
     let oaep = OaepHashes::read(input)?;
     let tag_length = input.length()?;
@@ -93,9 +95,9 @@ fn scheme(input: &mut Decoder<'_>, direction: Direction) -> Result<CipherScheme>
 
 /// Encrypts or decrypts a complete message, or a run of complete blocks.
 pub fn cipher(input: &mut Decoder<'_>, output: &mut Encoder, direction: Direction) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let handle = input.handle()?;
-    let scheme = scheme(input, direction)?;
+    let scheme = read_scheme(input, direction)?;
     let data = input.bytes()?;
     if matches!(scheme, CipherScheme::Gcm { .. } | CipherScheme::GcmWithVector { .. }) {
         check_gcm_length(data, direction)?;
@@ -116,6 +118,7 @@ pub fn cipher(input: &mut Decoder<'_>, output: &mut Encoder, direction: Directio
 fn check_gcm_length(data: &[u8], direction: Direction) -> Result<()> {
     let limit = match direction {
         Direction::Encrypt => MAX_SINGLE_PART,
+        // The ciphertext also includes the tag.
         Direction::Decrypt => MAX_SINGLE_PART + GCM_TAG_LENGTH,
     };
     if data.len() > limit {
@@ -157,6 +160,7 @@ struct Wrapping {
 }
 
 impl Wrapping {
+    /// Reads the wrap mode and its parameters. Every field is present, even if the mode ignores it.
     fn read(input: &mut Decoder<'_>) -> Result<Self> {
         let mode = input.byte()?;
         let oaep = OaepHashes::read(input)?;
@@ -164,15 +168,20 @@ impl Wrapping {
         let iv = input.bytes()?.to_vec();
         let additional_data = input.bytes()?.to_vec();
 
+        // These two modes encrypt the key like data. OAEP's label is sent as the additional data.
         let cipher = match mode {
             wrap_mode::RSA_OAEP => Some(oaep.scheme(additional_data.clone())?),
             wrap_mode::AES_CBC => Some(CipherScheme::Cbc(iv.clone())),
             _ => None,
         };
+
+        // A cipher carries its own IV, and an empty IV means that the caller gave none.
+        let initialization_vector =
+            if cipher.is_some() || iv.is_empty() { None } else { Some(iv.clone()) };
         let how = WrapMechanism {
             mechanism: wrap_mechanism(mode, &iv)?,
             hash: oaep.hash.map_or(wrap::Hash::Sha1, wrap::Hash::from),
-            initialization_vector: if cipher.is_some() || iv.is_empty() { None } else { Some(iv) },
+            initialization_vector,
             additional_data,
             tag_length,
         };
@@ -180,11 +189,13 @@ impl Wrapping {
     }
 }
 
+/// Converts an ordinal of the Java enum `WrapMode` to the HSM's mechanism.
 fn wrap_mechanism(mode: u8, iv: &[u8]) -> Result<wrap::Mechanism> {
     Ok(match mode {
         wrap_mode::AES_NO_PADDING => wrap::Mechanism::NistAesWrapNoPad,
         wrap_mode::AES_PKCS5_PADDING => wrap::Mechanism::AesKeyWrapPadPkcs5,
         wrap_mode::AES_ZERO_PADDING => wrap::Mechanism::NistAesWrapPad,
+        // Without an IV from the caller, use the variant in which the HSM generates one.
         wrap_mode::GCM if iv.is_empty() => wrap::Mechanism::CloudHsmAesGcm,
         wrap_mode::GCM => wrap::Mechanism::AesGcm,
         wrap_mode::RSA_PKCS1 => wrap::Mechanism::RsaPkcs,
@@ -198,22 +209,23 @@ fn wrap_mechanism(mode: u8, iv: &[u8]) -> Result<wrap::Mechanism> {
 
 /// Wraps a key. The response starts with the generated IV, which may be empty.
 pub fn wrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let wrapping_key = input.handle()?;
     let Wrapping { how, cipher } = Wrapping::read(input)?;
     let key = input.handle()?;
 
-    let generates_iv = how.mechanism == wrap::Mechanism::CloudHsmAesGcm;
-    let wrap = WrapKey { key, wrapping_key, how, header: false };
+    let wrap_request = WrapKey { key, wrapping_key, how, header: false };
     let wrapped = client.send(request("Cipher", Operation::Use), |admitted| {
         Ok::<_, Error>(match &cipher {
             Some(cipher) => {
                 admitted.wrap_key_with_cipher(key, wrapping_key, cipher).into_result()?
             }
-            None => admitted.wrap_key(&wrap).into_result()?.file,
+            None => admitted.wrap_key(&wrap_request).into_result()?.file,
         })
     })?;
 
+    // If the HSM generated an IV, it precedes the ciphertext.
+    let generates_iv = wrap_request.how.mechanism == wrap::Mechanism::CloudHsmAesGcm;
     if generates_iv && let Some((iv, ciphertext)) = wrapped.split_at_checked(GCM_IV_LENGTH) {
         output.bytes(iv);
         output.bytes(ciphertext);
@@ -226,7 +238,7 @@ pub fn wrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 
 /// Unwraps a key into the cluster, and responds with its properties.
 pub fn unwrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let unwrapping_key = input.handle()?;
     let Wrapping { how, cipher } = Wrapping::read(input)?;
     let class = Class::from_number(input.byte()?).ok_or_else(malformed)?;
@@ -255,6 +267,7 @@ pub fn unwrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     })
 }
 
+/// Rejects unwrapping with an all-zero IV on hsm2m.medium.
 fn check_cbc_iv(client: &Client, iv: &[u8]) -> Result<()> {
     if iv.iter().any(|byte| *byte != 0) {
         return Ok(());
@@ -269,9 +282,9 @@ fn check_cbc_iv(client: &Client, iv: &[u8]) -> Result<()> {
 
 /// Derives a secret key, and responds with its properties.
 pub fn derive(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let base = input.handle()?;
-    let derivation = derivation(input)?;
+    let derivation = read_derivation(input)?;
     let key_type = KeyType::from_number(input.byte()?).ok_or_else(malformed)?;
     let attributes = AttributeList::read(input)?;
     let length = secret_length(&client, &attributes, key_type)? as usize;
@@ -290,8 +303,8 @@ pub fn derive(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 
 /// Reads the parameters of ECDH if the request specifies a hash function, and otherwise those of
 /// the AES-CMAC counter KDF.
-fn derivation(input: &mut Decoder<'_>) -> Result<Derivation> {
-    let hash = hash(input)?;
+fn read_derivation(input: &mut Decoder<'_>) -> Result<Derivation> {
+    let hash = read_hash(input)?;
     let counter_bits = input.length()?;
     if hash.is_some() {
         let point = input.bytes()?.to_vec();
@@ -308,7 +321,7 @@ fn derivation(input: &mut Decoder<'_>) -> Result<Derivation> {
 /// Performs an ECDH key agreement and writes the raw shared secret to `output`. Fails unless ECDH
 /// without a KDF is enabled.
 pub fn agree(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let base = input.handle()?;
     let point = input.bytes()?.to_vec();
     if client.rules.ecdh_without_kdf != Some(true) {
@@ -318,24 +331,33 @@ pub fn agree(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     }
 
     let derivation = Derivation::Ecdh { point, hash: None, shared_info: Vec::new() };
+    let secret = client.send(request("KeyAgreement", Operation::Use), |admitted| {
+        extract_shared_secret(admitted, base, &derivation)
+    })?;
+    output.bytes(&secret);
+    Ok(())
+}
+
+/// Returns an ECDH shared secret. The HSM doesn't return one directly, so this derives it as a
+/// temporary key and extracts that.
+fn extract_shared_secret(
+    admitted: &mut Admitted<'_>,
+    base: Handle,
+    derivation: &Derivation,
+) -> Result<Zeroizing<Vec<u8>>> {
+    // The secret is as long as one of the public point's two coordinates, which `modulus` holds.
+    let base_key = admitted.describe_key(base).into_result()?;
+    let length = base_key.modulus.len() / 2;
+
     let attributes = [Attribute::Private, Attribute::Extractable, Attribute::Destroyable];
     let mut template = KeyTemplate::new(Booleans::of(&attributes));
     template.token = false;
+    let temporary_key = admitted
+        .derive_key(base, derivation, KeyType::GenericSecret, length, &template)
+        .into_result()?;
 
-    client.send(request("KeyAgreement", Operation::Use), |admitted| {
-        let key = admitted.describe_key(base).into_result()?;
-        // The secret is as long as one coordinate, and `modulus` holds both of the public point's
-        // coordinates.
-        let length = key.modulus.len() / 2;
-
-        // The HSM doesn't return a shared secret directly, so derive it as a temporary key and
-        // extract that.
-        let kind = KeyType::GenericSecret;
-        let temporary_key = admitted.derive_key(base, &derivation, kind, length, &template);
-        let temporary_key = temporary_key.into_result()?;
-        let bytes = admitted.extract_key(temporary_key).into_result();
-        admitted.delete_key(temporary_key).into_result()?;
-        output.bytes(&bytes?);
-        Ok(())
-    })
+    // Delete the key even if the extraction fails.
+    let extraction = admitted.extract_key(temporary_key).into_result();
+    admitted.delete_key(temporary_key).into_result()?;
+    Ok(extraction?)
 }

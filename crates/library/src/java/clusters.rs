@@ -49,7 +49,7 @@ struct ImplicitLogin {
     password: Zeroizing<String>,
     /// The client's count of lost sessions at the last login. Used to detect that a session was
     /// lost since then.
-    losses: u64,
+    handled_losses: u64,
 }
 
 /// The open clusters, keyed by the ID that Java sends in each request.
@@ -70,23 +70,23 @@ const LOGIN: &str = "AuthProvider";
 /// The maximum number of random bytes per request.
 const MAX_RANDOM: usize = 1 << 20;
 
-/// Reads the cluster ID from the start of a request and returns that cluster. Fails if the request
-/// uses a key from a cluster that has since been deleted and recreated.
+/// Reads the connection ID from the start of a request and returns that cluster. Fails if the
+/// request uses a key from a cluster that has since been deleted and recreated.
 ///
 /// If the session was lost, first logs in again with any saved `HSM_USER` and `HSM_PASSWORD`.
-pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
-    let number = input.number()?;
+pub fn read_client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
+    let connection_id = input.number()?;
     let generation = input.number()?;
-    let open = lock(CLUSTERS.get()).get(number)?;
+    let cluster = lock(CLUSTERS.get()).get(connection_id)?;
 
     // A Java key object records the generation of its cluster, so a different one means that the
     // cluster was recreated. Requests that use no key send 0.
-    if generation != 0 && generation != open.generation {
+    if generation != 0 && generation != cluster.generation {
         return Err(Error::other("the key belongs to a cluster that was deleted"));
     }
 
-    open.restore_login()?;
-    Ok(open)
+    cluster.restore_login()?;
+    Ok(cluster)
 }
 
 /// Runs a request, and replaces its error with the lost-connection error if the session ended on
@@ -96,15 +96,20 @@ pub fn run_reporting_lost_connection(
     input: &mut Decoder<'_>,
     run: impl FnOnce(&mut Decoder<'_>) -> Result<()>,
 ) -> Result<()> {
-    let number = input.clone().number()?;
-    let open = lock(CLUSTERS.get()).open.get(&number).cloned();
-    let losses = || open.as_ref().map(|open| open.login().losses());
-    let losses_before = losses();
+    // Peek at the connection ID, leaving it in `input` for `run`.
+    let connection_id = input.clone().number()?;
+    let cluster = lock(CLUSTERS.get()).open.get(&connection_id).cloned();
+    let Some(cluster) = cluster else { return run(input) };
 
-    match run(input) {
-        Err(error) if !error.ends_session && losses() != losses_before => Err(Error::lost()),
-        result => result,
+    let losses_before = cluster.login().losses();
+    let Err(error) = run(input) else { return Ok(()) };
+    if error.ends_session {
+        // This request itself ended the session, so its error is the real cause.
+        return Err(error);
     }
+
+    let was_session_lost = cluster.login().losses() != losses_before;
+    if was_session_lost { Err(Error::lost()) } else { Err(error) }
 }
 
 /// Opens the cluster that the Java application's configuration describes, or the default cluster if
@@ -113,22 +118,24 @@ pub fn run_reporting_lost_connection(
 /// A provider with its own configuration gets its own login. Providers without one share a login
 /// for each Client SDK version.
 pub fn open(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let sdk = if input.number()? == 3 { ClientSdk::Three } else { ClientSdk::Five };
+    // There is no connection ID yet, so that field of the request holds the SDK's major version.
+    let sdk_version = input.number()?;
+    let sdk = if sdk_version == 3 { ClientSdk::Three } else { ClientSdk::Five };
     let _generation = input.number()?;
     let config_text = input.text()?;
 
     let mut clusters = lock(CLUSTERS.get());
-    let number = clusters.find_or_open(sdk, config_text)?;
+    let connection_id = clusters.find_or_open(sdk, config_text)?;
 
-    output.number(number);
-    output.flag(clusters.get(number)?.rules.ecdh_without_kdf == Some(true));
+    output.number(connection_id);
+    output.flag(clusters.get(connection_id)?.rules.ecdh_without_kdf == Some(true));
     Ok(())
 }
 
 /// Closes the connection of a provider that the Java application no longer uses.
 pub fn close(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
-    let number = input.number()?;
-    let closed = lock(CLUSTERS.get()).open.remove(&number);
+    let connection_id = input.number()?;
+    let closed = lock(CLUSTERS.get()).open.remove(&connection_id);
     // Dropping the cluster closes its connection, which is slow, so do it outside the `CLUSTERS`
     // lock.
     drop(closed);
@@ -142,42 +149,44 @@ pub fn reset() {
 }
 
 impl OpenClusters {
-    fn get(&self, number: u32) -> Result<Arc<OpenCluster>> {
-        self.open.get(&number).cloned().ok_or_else(|| Error::other("the provider is closed"))
+    fn get(&self, connection_id: u32) -> Result<Arc<OpenCluster>> {
+        self.open.get(&connection_id).cloned().ok_or_else(|| Error::other("the provider is closed"))
     }
 
     /// Returns the ID of the connection that a new provider should use.
     fn find_or_open(&mut self, sdk: ClientSdk, config_text: &str) -> Result<u32> {
+        // Providers without a configuration share one connection.
         let is_default = config_text.is_empty();
-        if is_default && let Some(number) = self.find_default(sdk) {
-            if self.get(number)?.is_deleted() {
-                self.reopen(number)?;
+        if is_default && let Some(connection_id) = self.find_default(sdk) {
+            if self.get(connection_id)?.is_deleted() {
+                self.reopen(connection_id)?;
             }
-            return Ok(number);
+            return Ok(connection_id);
         }
 
+        // Client SDK 3 has no configuration file that lists clusters.
         let config =
             if sdk == ClientSdk::Three { default_config()? } else { resolve_config(config_text)? };
         let cluster = self.connect(config, sdk, is_default)?;
         // Generations are unique, so a connection's first one can serve as its ID.
-        let number = cluster.generation;
-        self.open.insert(number, cluster);
-        Ok(number)
+        let connection_id = cluster.generation;
+        self.open.insert(connection_id, cluster);
+        Ok(connection_id)
     }
 
     /// The ID of the connection that this SDK's providers share if they have no configuration.
     fn find_default(&self, sdk: ClientSdk) -> Option<u32> {
-        let (number, _) =
+        let (connection_id, _) =
             self.open.iter().find(|(_, cluster)| cluster.is_default && cluster.sdk() == sdk)?;
-        Some(*number)
+        Some(*connection_id)
     }
 
     /// Reconnects to a cluster that was deleted and recreated. The new connection is stored under
-    /// the same `number`, because existing providers still send that ID in their requests.
-    fn reopen(&mut self, number: u32) -> Result<()> {
-        let old = self.get(number)?;
+    /// the same `connection_id`, because existing providers still send that ID in their requests.
+    fn reopen(&mut self, connection_id: u32) -> Result<()> {
+        let old = self.get(connection_id)?;
         let new = self.connect(old.config.clone(), old.sdk(), old.is_default)?;
-        self.open.insert(number, new);
+        self.open.insert(connection_id, new);
         Ok(())
     }
 
@@ -196,17 +205,7 @@ impl OpenClusters {
                 .write(Level::Info, &format!("the provider uses the cluster in {location}"));
         }
 
-        let library = if sdk == ClientSdk::Three { Library::Aws3 } else { Library::Aws5 };
-        let mut client = Client::open_as(&config, &FRONTEND.configure(), |_| library)
-            .map_err(|error| Error::other(error.to_string()))?;
-        if sdk == ClientSdk::Three {
-            // These options aren't configurable in Client SDK 3, so set them to fixed values.
-            client.rules.key_availability_check = Some(false);
-            client.rules.ecdh_without_kdf = Some(true);
-            client.behaviour.extracts_keys = true;
-            client.has_short_rsa = true;
-        }
-        client.max_calls = SESSIONS;
+        let client = open_client(&config, sdk)?;
 
         self.last_generation += 1;
         let file = database_file_identity(&config);
@@ -225,30 +224,32 @@ impl OpenCluster {
     /// Logs in again with the saved `HSM_USER` and `HSM_PASSWORD` credentials, if there are any and
     /// an injected fault has ended the session.
     fn restore_login(&self) -> Result<()> {
-        let mut implicit = lock(&self.implicit_login);
-        let Some(user) = implicit.as_mut() else { return Ok(()) };
-        let mut login = self.login();
-        let losses = login.losses();
-        let was_logged_out = losses != user.losses && login.user().is_none();
+        let mut saved_login = lock(&self.implicit_login);
+        let Some(credentials) = saved_login.as_mut() else { return Ok(()) };
+
+        let mut session = self.login();
+        // This count increases whenever a fault ends the session.
+        let session_losses = session.losses();
+        let was_logged_out =
+            session_losses != credentials.handled_losses && session.user().is_none();
 
         if was_logged_out {
             if self.is_deleted() {
-                return Err(Error::new(
-                    ErrorKind::Internal,
-                    "the cluster was deleted: create a new provider",
-                ));
+                let reason = "the cluster was deleted: create a new provider";
+                return Err(Error::new(ErrorKind::Internal, reason));
             }
-            let answer = login.log_in(LOGIN, LoginType::CryptoUser, &user.name, &user.password);
-            if let Err(status) = answer {
+
+            let ImplicitLogin { name, password, .. } = &*credentials;
+            if let Err(status) = session.log_in(LOGIN, LoginType::CryptoUser, name, password) {
                 if status.code == ReturnCode::LOGIN_FAILURE {
                     // Discard the credentials, because retrying them would lock the user out.
-                    *implicit = None;
+                    *saved_login = None;
                 }
                 return Err(status.into());
             }
         }
 
-        user.losses = losses;
+        credentials.handled_losses = session_losses;
         Ok(())
     }
 
@@ -291,6 +292,22 @@ fn default_config() -> Result<ClusterConfig, ConfigurationError> {
     Ok(ClusterConfig::from(options).with_daemon_file(library.as_deref()))
 }
 
+/// Opens a client that behaves like the Java provider of `sdk`.
+fn open_client(config: &ClusterConfig, sdk: ClientSdk) -> Result<Client> {
+    let library = if sdk == ClientSdk::Three { Library::Aws3 } else { Library::Aws5 };
+    let mut client = Client::open_as(config, &FRONTEND.configure(), |_| library)
+        .map_err(|error| Error::other(error.to_string()))?;
+    if sdk == ClientSdk::Three {
+        // These options aren't configurable in Client SDK 3, so set them to fixed values.
+        client.rules.key_availability_check = Some(false);
+        client.rules.ecdh_without_kdf = Some(true);
+        client.behaviour.extracts_keys = true;
+        client.has_short_rsa = true;
+    }
+    client.max_calls = SESSIONS;
+    Ok(client)
+}
+
 /// Returns the configuration of the cluster that a provider should use. `text` is the configuration
 /// that the Java application passed in. If it is empty, the first cluster in `cloudhsm-jce.cfg` is
 /// used.
@@ -305,10 +322,7 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
         return Ok(first_cluster(installed?)?);
     }
 
-    let content = ClientFile::from_text(text)?;
-    let options = for_java(Options::from_environment().and_then(Options::lasting)?);
-    let requested = first_cluster(clusters_in(&content, &options)?)?;
-    FRONTEND.log.configure(content.logging);
+    let requested = load_application_config(text)?;
 
     // If `cloudhsm-jce.cfg` can't be loaded, treat it as listing no clusters. The Java application
     // has passed its own configuration in `text`.
@@ -317,6 +331,15 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
         Some(listed) => Ok(listed_config(listed, requested)),
         None => unlisted_config(requested),
     }
+}
+
+/// Parses the application's configuration, applies its log settings, and returns its first cluster.
+fn load_application_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
+    let content = ClientFile::from_text(text)?;
+    let options = for_java(Options::from_environment().and_then(Options::lasting)?);
+    let requested = first_cluster(clusters_in(&content, &options)?)?;
+    FRONTEND.log.configure(content.logging);
+    Ok(requested)
 }
 
 /// Finds the cluster in `cloudhsm-jce.cfg` with the requested ID, or else with a requested address.
@@ -350,6 +373,7 @@ fn listed_config(listed: &ClusterConfig, mut requested: ClusterConfig) -> Cluste
 
 /// Completes a configuration that matches no entry in `cloudhsm-jce.cfg`.
 fn unlisted_config(mut requested: ClusterConfig) -> Result<ClusterConfig, ConfigurationError> {
+    // Without an ID, the configuration already selects the default cluster.
     let Some(id) = &requested.options.cluster_id else { return Ok(requested) };
     if requested.servers.is_empty() {
         return Err(ConfigurationError::Invalid(format!(
@@ -363,6 +387,8 @@ fn unlisted_config(mut requested: ClusterConfig) -> Result<ClusterConfig, Config
          cluster: to use your default cluster instead, run configure-jce -a ADDRESS"
     );
     FRONTEND.log.write(Level::Info, &message);
+
+    // Store the cluster under its ID, apart from the default one.
     requested.options.is_further = true;
     Ok(requested)
 }
@@ -380,31 +406,33 @@ fn ignore_command(name: &str) -> Option<&'static str> {
 /// Logs a user in. For an implicit login (one from `HSM_USER` and `HSM_PASSWORD`), it isn't an
 /// error if another provider has already logged in the same user.
 pub fn log_in(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
-    let number = input.number()?;
+    let connection_id = input.number()?;
     let _generation = input.number()?;
     let is_implicit = input.flag()?;
     let name = input.text()?;
     let password = input.text()?;
 
-    let client = current(number)?;
-    let mut implicit = lock(&client.implicit_login);
-    let mut login = client.login();
-    let is_logged_in = is_logged_in_as(&mut login, name);
+    let client = get_or_reopen(connection_id)?;
+    let mut saved_login = lock(&client.implicit_login);
+    let mut session = client.login();
+    let is_logged_in = is_logged_in_as(&mut session, name);
     if is_implicit && is_logged_in {
-        drop(implicit);
-        drop(login);
+        drop(saved_login);
+        drop(session);
         // Just check the password. Logging in again would destroy the session keys of the providers
         // that share this login.
         client.check_password(LOGIN, name, password)?;
         return Ok(());
     }
 
-    login.log_in(LOGIN, LoginType::CryptoUser, name, password).map_err(login_error)?;
-    *implicit = if is_implicit && client.sdk() == ClientSdk::Five {
+    session.log_in(LOGIN, LoginType::CryptoUser, name, password).map_err(login_error)?;
+
+    // Client SDK 5 repeats an implicit login after a lost session, so it needs the credentials.
+    *saved_login = if is_implicit && client.sdk() == ClientSdk::Five {
         Some(ImplicitLogin {
             name: name.to_owned(),
             password: Zeroizing::new(password.to_owned()),
-            losses: login.losses(),
+            handled_losses: session.losses(),
         })
     } else {
         None
@@ -427,23 +455,23 @@ fn login_error(status: Status) -> Error {
     Error::new(ErrorKind::LoggedIn, reason).with_code(status.code)
 }
 
-/// Returns the open cluster with ID `number`, first reopening it if its storage was deleted.
-fn current(number: u32) -> Result<Arc<OpenCluster>> {
-    let open = lock(CLUSTERS.get()).get(number)?;
-    if !open.is_deleted() {
-        return Ok(open);
+/// Returns the open cluster with ID `connection_id`, first reopening it if its storage was deleted.
+fn get_or_reopen(connection_id: u32) -> Result<Arc<OpenCluster>> {
+    let cluster = lock(CLUSTERS.get()).get(connection_id)?;
+    if !cluster.is_deleted() {
+        return Ok(cluster);
     }
     let mut clusters = lock(CLUSTERS.get());
     // Another thread may have reopened it already.
-    if clusters.get(number)?.generation == open.generation {
-        clusters.reopen(number)?;
+    if clusters.get(connection_id)?.generation == cluster.generation {
+        clusters.reopen(connection_id)?;
     }
-    clusters.get(number)
+    clusters.get(connection_id)
 }
 
 /// Logs the user out.
 pub fn log_out(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     *lock(&client.implicit_login) = None;
     let mut login = client.login();
     let answer = login.begin(request(LOGIN, Operation::Logout)).log_out();
@@ -457,7 +485,7 @@ pub fn log_out(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
 
 /// Generates random bytes, for `SecureRandom` or for the IV of a cipher.
 pub fn random(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let length = input.length()?;
     // Older JARs omit this flag.
     let is_secure_random = input.flag().unwrap_or(true);

@@ -113,24 +113,29 @@ impl From<Status> for Error {
             return Self::lost();
         }
 
-        let row = KINDS.iter().find(|(code, _)| *code == status.code);
-        let kind = row.map_or(ErrorKind::Other, |(_, kind)| *kind);
+        let kind = kind_of(status.code);
 
-        let provider_message = provider_message(status.code);
+        let provider_message = real_provider_message(status.code);
         let reason = match provider_message {
             Some(message) => message.to_owned(),
             None if kind == ErrorKind::Locked => format!("{status}; run kmu cluster unlock NAME"),
             None => kmu_client::explain(&status),
         };
+        // `explain` also replaces the HSM's message if it has a hint about FIPS mode.
         let is_reworded =
             provider_message.is_some() || kmu_client::fips_mode_hint(&status).is_some();
         Self { kind, reason, code: Some(status.code), is_reworded, ends_session }
     }
 }
 
+fn kind_of(code: ReturnCode) -> ErrorKind {
+    let row = KINDS.iter().find(|(listed_code, _)| *listed_code == code);
+    row.map_or(ErrorKind::Other, |(_, kind)| *kind)
+}
+
 /// The real provider's message for a return code, if it is known. Don't reword these messages:
 /// programs match on them, and users look them up.
-fn provider_message(code: ReturnCode) -> Option<&'static str> {
+fn real_provider_message(code: ReturnCode) -> Option<&'static str> {
     match code {
         ReturnCode::DAEMON_UNREACHABLE => Some(LOST),
         ReturnCode::IN_PROGRESS => Some(

@@ -10,7 +10,7 @@ use kmu_hsm::names::{Handle, Label};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, FindKey, KeyMaterial, KeyTemplate, PairKind};
 
-use super::clusters::{OpenCluster, client, request};
+use super::clusters::{OpenCluster, read_client, request};
 use super::error::{Error, ErrorKind, Result};
 use super::template::{AttributeList, EC_PARAMS, EC_POINT, PARAMETER_SET, VALUE, size};
 use super::wire::{Decoder, Encoder, malformed};
@@ -19,13 +19,13 @@ use super::wire::{Decoder, Encoder, malformed};
 const DEFAULT_EXPONENT: &[u8] = &[1, 0, 1];
 
 /// Decodes a key type from its number in the wire format.
-fn key_type(number: u8) -> Result<KeyType> {
+fn decode_key_type(number: u8) -> Result<KeyType> {
     let number = if number == ML_DSA { KeyType::Dsa.number() } else { number };
     KeyType::from_number(number).ok_or_else(malformed)
 }
 
 /// Serializes a key's properties for Java. For a public key, this includes the exported key itself.
-fn write(
+fn write_properties(
     client: &OpenCluster,
     admitted: &Admitted<'_>,
     key: &Key,
@@ -61,7 +61,7 @@ pub fn write_by_handle(
     output: &mut Encoder,
 ) -> Result<()> {
     let key = admitted.describe_key(handle).into_result()?;
-    write(client, admitted, &key, output)
+    write_properties(client, admitted, &key, output)
 }
 
 /// Runs a key search or lookup, which injected faults can target as `KeyStore`. For Client SDK 5, a
@@ -73,11 +73,12 @@ fn search<T>(client: &Client, run: impl FnOnce(&mut Admitted<'_>) -> Result<T>) 
 
 /// Responds with the properties of every key that matches the requested attributes.
 pub fn find(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let attributes = AttributeList::read(input)?;
     let filter = search_filter(&attributes);
 
     search(&client, |admitted| {
+        // The filter covers only some attributes, so compare each result with all of them.
         let mut keys = Vec::new();
         for key in admitted.describe_keys(&filter).into_result()? {
             if attributes.matches(&key)? {
@@ -87,7 +88,7 @@ pub fn find(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 
         output.length(keys.len());
         for key in &keys {
-            write(&client, admitted, key, output)?;
+            write_properties(&client, admitted, key, output)?;
         }
         Ok(())
     })
@@ -104,6 +105,7 @@ fn search_filter(attributes: &AttributeList<'_>) -> FindKey {
     FindKey {
         class: attributes.byte(Attribute::Class).map(u32::from),
         key_type: attributes.byte(Attribute::KeyType).map(u32::from),
+        // A session key is one whose TOKEN attribute is false.
         session: attributes.byte(Attribute::Token).map(|token| token == 0),
         label: label.map(|label| String::from_utf8_lossy(label).into_owned()),
         id: attributes.get(Attribute::Id.number()).map(<[u8]>::to_vec),
@@ -114,7 +116,7 @@ fn search_filter(attributes: &AttributeList<'_>) -> FindKey {
 
 /// Lists the labels of all keys that the user can see.
 pub fn list_labels(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let labels = search(&client, |admitted| Ok(admitted.find_labels().into_result()?))?;
     output.length(labels.len());
     for label in labels {
@@ -142,7 +144,7 @@ fn allow_absence(
 
 /// Responds with the properties of one key, identified by its handle.
 pub fn describe(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let handle = input.handle()?;
     let described = search(&client, |admitted| write_by_handle(&client, admitted, handle, output));
     allow_absence(input, |code| code == ReturnCode::INVALID_HANDLE, described)
@@ -151,7 +153,7 @@ pub fn describe(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 /// Checks that a key's attributes permit the requested use, and that it passes the key availability
 /// check.
 pub fn check(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let handle = input.handle()?;
     let ability = Attribute::from_number(input.number()?).ok_or_else(malformed)?;
 
@@ -174,19 +176,20 @@ pub fn check(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
 
 /// Generates an RSA, EC or ML-DSA key pair. Responds with the public key, then the private key.
 pub fn generate_pair(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
-    let key_type = key_type(input.byte()?)?;
-    let public = AttributeList::read(input)?;
-    let private = AttributeList::read(input)?;
+    let client = read_client(input)?;
+    let key_type = decode_key_type(input.byte()?)?;
+    let public_attributes = AttributeList::read(input)?;
+    let private_attributes = AttributeList::read(input)?;
 
-    public.check_new()?;
-    private.check_new()?;
-    let kind = pair_kind(&client, key_type, &public)?;
-    let public = public.template(&client, Class::Public, key_type)?;
-    let private = private.template(&client, Class::Private, key_type)?;
+    public_attributes.check_new()?;
+    private_attributes.check_new()?;
+    let kind = pair_kind(&client, key_type, &public_attributes)?;
+    let public_template = public_attributes.template(&client, Class::Public, key_type)?;
+    let private_template = private_attributes.template(&client, Class::Private, key_type)?;
 
     client.update(request("KeyPairGenerator", Operation::Create), |admitted| {
-        let pair = admitted.generate_key_pair(kind, &public, &private).into_result()?;
+        let pair =
+            admitted.generate_key_pair(kind, &public_template, &private_template).into_result()?;
         write_by_handle(&client, admitted, pair.public, output)?;
         write_by_handle(&client, admitted, pair.private, output)
     })
@@ -206,6 +209,7 @@ fn pair_kind(client: &Client, key_type: KeyType, public: &AttributeList<'_>) -> 
             let oid = public.required(EC_PARAMS, "EC_PARAMS")?;
             Ok(PairKind::Ec(client.curve(oid)?))
         }
+        // Java's only other kind of key pair is ML-DSA.
         _ => {
             let value = public.required(PARAMETER_SET, "MLDSA_ALGORITHM")?;
             let index = *value.first().ok_or_else(malformed)?;
@@ -217,8 +221,8 @@ fn pair_kind(client: &Client, key_type: KeyType, public: &AttributeList<'_>) -> 
 
 /// Generates a secret key and responds with its properties.
 pub fn generate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
-    let key_type = key_type(input.byte()?)?;
+    let client = read_client(input)?;
+    let key_type = decode_key_type(input.byte()?)?;
     let attributes = AttributeList::read(input)?;
 
     attributes.check_new()?;
@@ -235,10 +239,11 @@ pub fn generate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 /// Checks that the client can generate keys of this type and size in bits, without contacting the
 /// HSMs.
 pub fn check_size(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
-    let key_type = key_type(input.byte()?)?;
+    let client = read_client(input)?;
+    let key_type = decode_key_type(input.byte()?)?;
     let bits = input.number()?;
 
+    // `rsa_pair` and `generated_length` are called only for their validation.
     match key_type {
         KeyType::Rsa => {
             client.rsa_pair(bits, DEFAULT_EXPONENT)?;
@@ -280,20 +285,14 @@ pub fn secret_length(
 
 /// Imports a key from its encoding, or from the components in its attributes.
 pub fn import(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let class = Class::from_number(input.byte()?).ok_or_else(malformed)?;
-    let key_type = key_type(input.byte()?)?;
+    let key_type = decode_key_type(input.byte()?)?;
     let encoded = input.bytes()?;
     let attributes = AttributeList::read(input)?;
 
-    if class == Class::Secret
-        && let Some(bits) = attributes.number(Attribute::ValueLength)
-    {
-        let value = attributes.get(VALUE).unwrap_or_default();
-        let length = encoded.len().max(value.len());
-        if bits as usize != 8 * length {
-            return Err(Error::other("SIZE doesn't match the length of the key"));
-        }
+    if class == Class::Secret {
+        check_declared_size(&attributes, encoded)?;
     }
 
     let material = if encoded.is_empty() {
@@ -308,6 +307,19 @@ pub fn import(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
         let handle = admitted.create_object(material, &template).into_result()?;
         write_by_handle(&client, admitted, handle, output)
     })
+}
+
+/// Checks that an imported secret key is as long as its SIZE attribute says, if it has one.
+fn check_declared_size(attributes: &AttributeList<'_>, encoded: &[u8]) -> Result<()> {
+    let Some(declared_bits) = attributes.number(Attribute::ValueLength) else { return Ok(()) };
+
+    // The key may be passed in `encoded` or in the VALUE attribute, leaving the other empty.
+    let value = attributes.get(VALUE).unwrap_or_default();
+    let key_length = encoded.len().max(value.len());
+    if declared_bits as usize != 8 * key_length {
+        return Err(Error::other("SIZE doesn't match the length of the key"));
+    }
+    Ok(())
 }
 
 /// Parses and validates a DER-encoded public or private key, or the raw bytes of a secret key.
@@ -360,7 +372,7 @@ fn current_template(key: &Key) -> KeyTemplate {
 
 /// Changes a key's label and leaves its other attributes unchanged.
 pub fn label(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let handle = input.handle()?;
     let label = Label::new(input.text()?).map_err(|_| Error::other("the label is too long"))?;
 
@@ -376,12 +388,13 @@ pub fn label(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
 /// Converts a session key to a token key. If the request asks for a unique label, fails when the
 /// user can already see a token key with that label.
 pub fn persist(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let handle = input.handle()?;
-    let is_unique = input.flag()?;
+    let needs_unique_label = input.flag()?;
 
     client.update(request("KeyStore", Operation::Create), |admitted| {
-        let answer = if is_unique {
+        let answer = if needs_unique_label {
+            // This is `set_token` with a check that no other token key has the label.
             admitted.keep_as_only(handle)
         } else {
             admitted.set_token(handle, true)
@@ -393,7 +406,7 @@ pub fn persist(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
 /// Exports a secret or private key in plaintext, if the configuration allows it. The response has
 /// two fields: the encoded key, and the bare private scalar, which is empty unless it is an EC key.
 pub fn extract(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let handle = input.handle()?;
     if !client.behaviour.extracts_keys {
         return Err(Error::other(
@@ -404,16 +417,19 @@ pub fn extract(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 
     let extracted = client.send(request("KeyStore", Operation::Use), |admitted| {
         let key = admitted.extract_key(handle).into_result()?;
+        let ec_scalar = PrivateKey::scalar(&key).map(|(_curve, scalar)| scalar);
         output.bytes(&key);
-        output.bytes(&PrivateKey::scalar(&key).map(|(_, number)| number).unwrap_or_default());
+        output.bytes(&ec_scalar.unwrap_or_default());
         Ok(())
     });
+
+    // If the request is optional, a missing or unextractable key gives an empty response.
     allow_absence(input, |code| code == ReturnCode::INVALID_HANDLE || is_withheld(code), extracted)
 }
 
 /// Deletes the key with the requested handle from the cluster.
 pub fn delete(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let handle = input.handle()?;
 
     client.update(request("KeyStore", Operation::Delete), |admitted| {

@@ -63,27 +63,17 @@ const OPERATIONS: [(&str, Handler); 27] = [
 /// message.
 fn handle(request: &[u8]) -> Vec<u8> {
     let mut input = Decoder::new(request);
-    // The name for the log, which is known once the operation has been decoded.
-    let mut name = "a request";
-    let result: Result<_> = kmu_client::call(|| {
-        let operation = OPERATIONS.get(usize::from(input.byte()?));
-        let (operation_name, run) = operation.ok_or_else(wire::malformed)?;
-        name = operation_name;
-
+    let operation = read_operation(&mut input);
+    let result = kmu_client::call(|| {
+        let (_name, handler) = operation.ok_or_else(wire::malformed)?;
         let mut output = Encoder::default();
         output.byte(SUCCESS);
-        clusters::run_reporting_lost_connection(&mut input, |input| run(input, &mut output))?;
+        clusters::run_reporting_lost_connection(&mut input, |input| handler(input, &mut output))?;
         Ok(output)
     });
 
-    if let Err(error) = &result {
-        journal::note_reason(&error.reason);
-    }
-    journal::end_call("Java", || match &result {
-        Ok(_) => CallResult::Ok,
-        Err(Error { code: Some(code), .. }) => CallResult::Code(code.0),
-        Err(_) => CallResult::Failed,
-    });
+    record_in_journal(&result);
+    let name = operation.map_or("a request", |(name, _handler)| name);
     match result {
         Ok(output) => {
             FRONTEND.log.write(Level::Debug, &format_args!("{name}: done"));
@@ -96,6 +86,25 @@ fn handle(request: &[u8]) -> Vec<u8> {
     }
 }
 
+/// Reads the first byte of a request, and returns that operation's log name and handler.
+fn read_operation(input: &mut Decoder<'_>) -> Option<(&'static str, Handler)> {
+    let ordinal = input.byte().ok()?;
+    OPERATIONS.get(usize::from(ordinal)).copied()
+}
+
+/// Tells `kmu run` how a request ended.
+fn record_in_journal(result: &Result<Encoder>) {
+    if let Err(error) = result {
+        journal::note_reason(&error.reason);
+    }
+    journal::end_call("Java", || match result {
+        Ok(_) => CallResult::Ok,
+        Err(Error { code: Some(code), .. }) => CallResult::Code(code.0),
+        Err(_) => CallResult::Failed,
+    });
+}
+
+/// Encodes a failure for Java. The return code is 0 if the error didn't come from the HSM.
 fn error_response(error: Error) -> Vec<u8> {
     let mut output = Encoder::default();
     output.byte(error.kind as u8);

@@ -9,7 +9,7 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::names::Handle;
 use kmu_hsm::{MessageScheme, SignatureScheme};
 
-use super::clusters::{client, request};
+use super::clusters::{read_client, request};
 use super::error::{Error, Result};
 use super::wire::{Decoder, Encoder, malformed};
 use crate::pkcs11::mechanisms::{MECHANISMS, SignMethod};
@@ -18,7 +18,7 @@ use crate::pkcs11::mechanisms::{MECHANISMS, SignMethod};
 const HASHES: [Hash; 5] = [Hash::Sha1, Hash::Sha224, Hash::Sha256, Hash::Sha384, Hash::Sha512];
 
 /// Reads a hash function by its number, where 0 means none.
-pub fn hash(input: &mut Decoder<'_>) -> Result<Option<Hash>> {
+pub fn read_hash(input: &mut Decoder<'_>) -> Result<Option<Hash>> {
     let Some(index) = input.byte()?.checked_sub(1) else { return Ok(None) };
     let hash = HASHES.get(usize::from(index)).ok_or_else(malformed)?;
     Ok(Some(*hash))
@@ -47,10 +47,10 @@ struct SignatureCall {
 const ECDSA: SignatureScheme = SignatureScheme::Hash(HashScheme::Ecdsa);
 
 /// Reads the key, scheme and data.
-fn read(input: &mut Decoder<'_>) -> Result<SignatureCall> {
+fn read_call(input: &mut Decoder<'_>) -> Result<SignatureCall> {
     let key = input.handle()?;
     let ordinal = input.byte()?;
-    let hash = hash(input)?;
+    let hash = read_hash(input)?;
     let salt_length = input.length()?;
     let mut data = input.bytes()?.to_vec();
 
@@ -82,10 +82,11 @@ fn read(input: &mut Decoder<'_>) -> Result<SignatureCall> {
 
 /// Signs a digest or a message.
 pub fn sign(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
-    let SignatureCall { key, scheme, hash, data } = read(input)?;
+    let client = read_client(input)?;
+    let SignatureCall { key, scheme, hash, data } = read_call(input)?;
 
     let signature = client.send(request("Signature", Operation::Use), |admitted| {
+        // FIPS mode rejects weak hash functions for ECDSA.
         if scheme == ECDSA
             && let Some(hash) = hash
         {
@@ -106,21 +107,21 @@ pub fn sign(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 
 /// Verifies a signature and responds with a boolean. A malformed ECDSA signature counts as invalid.
 pub fn verify(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
-    let SignatureCall { key, scheme, data, .. } = read(input)?;
-    let mut signature = input.bytes()?.to_vec();
+    let client = read_client(input)?;
+    let SignatureCall { key, scheme, data, .. } = read_call(input)?;
+    let signature = input.bytes()?;
 
     let is_valid = client.send(request("Signature", Operation::Use), |admitted| {
-        if scheme == ECDSA {
-            let public_key = admitted.describe_key(key).into_result()?;
-            let bits = curve_of(&public_key).map_or(0, |curve| curve.key_bits);
-            match raw_signature(&signature, usize::from(bits).div_ceil(8)) {
-                Some(raw) => signature = raw,
-                None => return Ok(false),
-            }
+        if scheme != ECDSA {
+            return Ok(admitted.verify_with(key, scheme, &data, signature).into_result()?);
         }
-        let verified = admitted.verify_with(key, scheme, &data, &signature);
-        Ok::<_, Error>(verified.into_result()?)
+
+        // Java encodes r and s as DER, but the HSM expects them padded to the curve's size.
+        let public_key = admitted.describe_key(key).into_result()?;
+        let curve_bits = curve_of(&public_key).map_or(0, |curve| curve.key_bits);
+        let scalar_length = usize::from(curve_bits).div_ceil(8);
+        let Some(raw) = raw_signature(signature, scalar_length) else { return Ok(false) };
+        Ok::<_, Error>(admitted.verify_with(key, scheme, &data, &raw).into_result()?)
     })?;
     output.flag(is_valid);
     Ok(())
@@ -138,9 +139,9 @@ fn raw_signature(signature: &[u8], length: usize) -> Option<Vec<u8>> {
 
 /// Computes an HMAC, or a CMAC if no hash function is specified.
 pub fn authenticate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let client = client(input)?;
+    let client = read_client(input)?;
     let handle = input.handle()?;
-    let scheme = match hash(input)? {
+    let scheme = match read_hash(input)? {
         Some(hash) => SignatureScheme::Mac(MacScheme::Hmac(hash)),
         None => SignatureScheme::Mac(MacScheme::Cmac),
     };

@@ -99,27 +99,17 @@ impl<'a> AttributeList<'a> {
     ) -> Result<KeyTemplate> {
         self.check_kind(class, key_type)?;
 
-        let is_sensitive = class != Class::Public;
-        let mut template = KeyTemplate::new(
-            Booleans::of(default_usage(class))
-                .with(Attribute::Private, true)
-                .with(Attribute::Extractable, true)
-                .with(Attribute::Destroyable, true)
-                .with(Attribute::Sensitive, is_sensitive),
-        );
-        template.token = false;
-        if client.sdk() == ClientSdk::Three {
-            let can_derive = class == Class::Private && key_type == KeyType::Ec;
-            template.booleans = template.booleans.with(Attribute::Derive, can_derive);
-            if self.get(Attribute::Label.number()).is_none() {
-                template.label = random_label(client)?;
-            }
+        let mut template = default_template(client.sdk(), class, key_type);
+        if client.sdk() == ClientSdk::Three && self.get(Attribute::Label.number()).is_none() {
+            template.label = random_label(client)?;
         }
 
         for (number, value) in &self.0 {
+            // Skip key components such as `VALUE`, which have no variant in `Attribute`.
             let Some(attribute) = Attribute::from_number(*number) else { continue };
+            let is_true = *value == [1];
             match attribute {
-                Attribute::Token => template.token = *value == [1],
+                Attribute::Token => template.token = is_true,
                 Attribute::Label => {
                     let label = String::from_utf8_lossy(value);
                     template.label =
@@ -130,7 +120,7 @@ impl<'a> AttributeList<'a> {
                 }
                 // Any attribute can be passed here, because `booleans.with` ignores non-boolean
                 // ones.
-                _ => template.booleans = template.booleans.with(attribute, *value == [1]),
+                _ => template.booleans = template.booleans.with(attribute, is_true),
             }
         }
         Ok(template)
@@ -148,6 +138,23 @@ impl<'a> AttributeList<'a> {
         }
         Ok(true)
     }
+}
+
+/// The attributes of a new key for which the program specifies none.
+fn default_template(sdk: ClientSdk, class: Class, key_type: KeyType) -> KeyTemplate {
+    let mut booleans = Booleans::of(default_usage(class))
+        .with(Attribute::Private, true)
+        .with(Attribute::Extractable, true)
+        .with(Attribute::Destroyable, true)
+        .with(Attribute::Sensitive, class != Class::Public);
+    if sdk == ClientSdk::Three {
+        let can_derive = class == Class::Private && key_type == KeyType::Ec;
+        booleans = booleans.with(Attribute::Derive, can_derive);
+    }
+
+    let mut template = KeyTemplate::new(booleans);
+    template.token = false;
+    template
 }
 
 /// Whether a key's attribute has this value. Fails if the attribute isn't searchable.
@@ -172,6 +179,7 @@ fn has_value(key: &Key, number: AttributeNumber, value: &[u8]) -> Result<bool> {
         // The remaining attributes have no variant in `Attribute`.
         _ => match number {
             EC_PARAMS => curve_of(key).is_some_and(|curve| curve_oid(curve) == value),
+            // An EC key stores its public point in `modulus`.
             EC_POINT => key.key_type == KeyType::Ec && value == key.modulus,
             PARAMETER_SET => {
                 let index = key.parameter_set().and_then(parameter_set_index);
