@@ -53,6 +53,8 @@ pub unsafe fn offer(library: &SharedObject, engine: *mut Engine) -> Result<(), L
     }
 }
 
+/// Resolves libcrypto's functions, and prepares the built-in digests that the engine offers.
+///
 /// # Safety
 /// The library must be libcrypto.
 unsafe fn load(library: &SharedObject) -> Result<Builtin, LoadError> {
@@ -107,8 +109,8 @@ unsafe extern "C" fn key_method(
     unsafe { look_up(out, list, |builtin| (builtin.functions.EVP_PKEY_meth_find)(number)) }
 }
 
-/// Writes the algorithm that `find` returns to `out`. If OpenSSL asks for the list of algorithms
-/// instead, returns an empty list.
+/// Answers OpenSSL's request for an algorithm: writes the one that `find` returns to `out`, and
+/// returns 1, or 0 if there is none.
 ///
 /// # Safety
 /// `out` must be NULL or writable. If it is NULL, `list` must be writable.
@@ -117,6 +119,7 @@ unsafe fn look_up(
     list: *mut *const c_int,
     find: impl FnOnce(&Builtin) -> *const c_void,
 ) -> c_int {
+    // A NULL `out` asks for the list of algorithms and its length instead. Report an empty list.
     if out.is_null() {
         // SAFETY: guaranteed by the caller.
         unsafe { list.write(null()) };

@@ -35,7 +35,7 @@ extern "C" fn v_check(version: c_ulong) -> c_ulong {
     if version >= VERSION { VERSION } else { 0 }
 }
 
-/// Sets the engine's ID, name and key methods.
+/// Sets the engine's ID, name and key methods. Returns 1 on success and 0 on failure.
 ///
 /// # Safety
 /// `engine` must be a live `ENGINE`, `id` must be NULL or a C string, and `host` must point to the
@@ -98,6 +98,7 @@ unsafe fn bind(
             return Err(LoadError::Failed);
         }
 
+        // Azure's engine also offers OpenSSL's built-in algorithms as its own.
         if *name == AZURE {
             builtin::offer(library, engine)?;
         }

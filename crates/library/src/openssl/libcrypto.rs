@@ -249,7 +249,7 @@ pub struct Libcrypto {
     pub functions: Functions,
     errors: ErrorQueue,
     /// The library code that OpenSSL assigned to kmu's errors.
-    number: c_int,
+    library_number: c_int,
 }
 
 /// The process-wide libcrypto bindings, or the error from looking up the functions. The first call
@@ -268,6 +268,8 @@ impl Libcrypto {
         result.as_ref().map_err(|error| *error)
     }
 
+    /// Resolves libcrypto's functions, and registers kmu as a source of errors.
+    ///
     /// # Safety
     /// The library must be libcrypto.
     unsafe fn new(library: &SharedObject) -> Result<Self, LoadError> {
@@ -279,11 +281,11 @@ impl Libcrypto {
                 // OpenSSL 1.1.1 lacks the new error API.
                 Err(_) => ErrorQueue::Old(OldErrors::find(library)?),
             };
-            let number = (functions.ERR_get_next_error_library)();
-            Self { functions, errors, number }
+            let library_number = (functions.ERR_get_next_error_library)();
+            Self { functions, errors, library_number }
         };
 
-        let code = libcrypto.errors.library_code(libcrypto.number);
+        let code = libcrypto.errors.library_code(libcrypto.library_number);
         libcrypto.register_text(code, c"CloudHSM");
         libcrypto.register_text(code | REJECTED as c_ulong, c"the cluster rejected the request");
         Ok(libcrypto)
@@ -305,20 +307,23 @@ impl Libcrypto {
 
     /// Adds an error to this thread's OpenSSL error queue.
     pub fn report(&self, text: &str) {
-        let name = c"kmu".as_ptr();
+        let source_file = c"kmu".as_ptr();
+        let no_line = 0;
+        let no_function = 0;
         let text = CString::new(text.replace('\0', " ")).unwrap_or_default();
-        // SAFETY: `name` is static, so libcrypto can keep the pointer. `ERR_add_error_data` is told
-        // to expect one variadic argument, `text`, and copies it.
+
+        // SAFETY: `source_file` is static, so libcrypto can keep the pointer. `ERR_add_error_data`
+        // is told to expect one variadic argument, `text`, and copies it.
         unsafe {
             match &self.errors {
                 ErrorQueue::New(errors) => {
                     (errors.ERR_new)();
-                    (errors.ERR_set_debug)(name, 0, null());
-                    (errors.ERR_set_error)(self.number, REJECTED, null());
+                    (errors.ERR_set_debug)(source_file, no_line, null());
+                    (errors.ERR_set_error)(self.library_number, REJECTED, null());
                 }
-                ErrorQueue::Old(errors) => {
-                    (errors.ERR_put_error)(self.number, 0, REJECTED, name, 0)
-                }
+                ErrorQueue::Old(errors) => (errors.ERR_put_error)(
+                    self.library_number, no_function, REJECTED, source_file, no_line,
+                ),
             }
             (self.functions.ERR_add_error_data)(1, text.as_ptr());
         }

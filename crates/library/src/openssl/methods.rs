@@ -21,10 +21,10 @@ pub struct Methods {
     pub ec: *const EcMethod,
     /// OpenSSL's own RSA signing function. This and the next three fields are the fallbacks for
     /// ordinary software keys, as opposed to keys whose PEM file refers to a key in the HSM.
-    sign_rsa: Transform,
-    decrypt_rsa: Transform,
-    sign_ec: SignHash,
-    derive_ec: Derive,
+    builtin_sign_rsa: Transform,
+    builtin_decrypt_rsa: Transform,
+    builtin_sign_ec: SignHash,
+    builtin_derive_ec: Derive,
 }
 
 // SAFETY: the methods are never modified after they are created.
@@ -91,10 +91,12 @@ unsafe fn create(library: &SharedObject, generation: KeyGeneration) -> Result<Me
         Ok(Methods {
             rsa,
             ec,
-            sign_rsa: (functions.RSA_meth_get_priv_enc)(builtin_rsa).ok_or(LoadError::Failed)?,
-            decrypt_rsa: (functions.RSA_meth_get_priv_dec)(builtin_rsa).ok_or(LoadError::Failed)?,
-            sign_ec: sign_hash.ok_or(LoadError::Failed)?,
-            derive_ec: derive.ok_or(LoadError::Failed)?,
+            builtin_sign_rsa: (functions.RSA_meth_get_priv_enc)(builtin_rsa)
+                .ok_or(LoadError::Failed)?,
+            builtin_decrypt_rsa: (functions.RSA_meth_get_priv_dec)(builtin_rsa)
+                .ok_or(LoadError::Failed)?,
+            builtin_sign_ec: sign_hash.ok_or(LoadError::Failed)?,
+            builtin_derive_ec: derive.ok_or(LoadError::Failed)?,
         })
     }
 }
@@ -108,7 +110,7 @@ fn loaded() -> Option<(&'static Libcrypto, &'static Methods)> {
 ///
 /// # Safety
 /// `data` must be NULL or valid for reads of `length` bytes, which don't change during `'a`.
-unsafe fn input<'a>(data: *const u8, length: c_int) -> &'a [u8] {
+unsafe fn input_slice<'a>(data: *const u8, length: c_int) -> &'a [u8] {
     match usize::try_from(length) {
         // SAFETY: the caller guarantees `length` readable bytes at `data`.
         Ok(length) if !data.is_null() => unsafe { std::slice::from_raw_parts(data, length) },
@@ -121,7 +123,7 @@ unsafe fn input<'a>(data: *const u8, length: c_int) -> &'a [u8] {
 /// # Safety
 /// `number` must be NULL or a live `BIGNUM` of this libcrypto, which doesn't change during the
 /// call.
-unsafe fn bytes(functions: &Functions, number: *const BigNum) -> Zeroizing<Vec<u8>> {
+unsafe fn bignum_to_bytes(functions: &Functions, number: *const BigNum) -> Zeroizing<Vec<u8>> {
     if number.is_null() {
         return Zeroizing::default();
     }
@@ -135,40 +137,48 @@ unsafe fn bytes(functions: &Functions, number: *const BigNum) -> Zeroizing<Vec<u
 }
 
 /// Allocates a `BIGNUM` from big-endian bytes. Returns NULL if out of memory.
-fn number(functions: &Functions, bytes: &[u8]) -> *mut BigNum {
+fn new_bignum(functions: &Functions, bytes: &[u8]) -> *mut BigNum {
     let length = c_int::try_from(bytes.len()).unwrap_or(0);
     // SAFETY: `bytes` is valid for `length` bytes, and OpenSSL allocates the result.
     unsafe { (functions.BN_bin2bn)(bytes.as_ptr(), length, null_mut()) }
 }
 
-/// Returns the key reference if `key` was loaded from a reference PEM.
+/// Returns the key reference if `key` was loaded from a reference PEM. Such a key has an HSM key
+/// handle in place of its private exponent.
 ///
 /// # Safety
 /// `key` must be a live `RSA` of this libcrypto.
 unsafe fn rsa_reference(functions: &Functions, key: *const Rsa) -> Option<KeyReference> {
     let mut modulus = null();
     let mut exponent = null();
-    let mut secret = null();
+    let mut private_exponent = null();
     // SAFETY: OpenSSL writes three pointers to `BIGNUM`s that the key owns.
     unsafe {
-        (functions.RSA_get0_key)(key, &mut modulus, &mut exponent, &mut secret);
-        let handle = fake_pem::rsa_handle(&bytes(functions, secret))?;
-        Some(KeyReference { handle: Handle(handle), public: bytes(functions, modulus).to_vec() })
+        (functions.RSA_get0_key)(key, &mut modulus, &mut exponent, &mut private_exponent);
+        let handle = fake_pem::rsa_handle(&bignum_to_bytes(functions, private_exponent))?;
+        Some(KeyReference {
+            handle: Handle(handle),
+            public: bignum_to_bytes(functions, modulus).to_vec(),
+        })
     }
 }
 
-/// Returns the key reference if `key` was loaded from a reference PEM.
+/// Returns the key reference if `key` was loaded from a reference PEM. Such a key has an HSM key
+/// handle in place of its private scalar.
 ///
 /// # Safety
 /// `key` must be a live `EC_KEY` of this libcrypto.
 unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<KeyReference> {
     /// OpenSSL's `POINT_CONVERSION_UNCOMPRESSED`.
     const UNCOMPRESSED: c_int = 4;
+    /// More than enough bytes for a point on any supported curve.
+    const POINT_CAPACITY: usize = 256;
+
     // SAFETY: the key owns the values that the getters return, and OpenSSL writes at most
     // `capacity` bytes.
     unsafe {
         let secret = (functions.EC_KEY_get0_private_key)(key);
-        let handle = fake_pem::ec_handle(&bytes(functions, secret))?;
+        let handle = fake_pem::ec_handle(&bignum_to_bytes(functions, secret))?;
 
         let group = (functions.EC_KEY_get0_group)(key);
         let point = (functions.EC_KEY_get0_public_key)(key);
@@ -177,7 +187,7 @@ unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<KeyRe
             return Some(KeyReference { handle: Handle(handle), public: Vec::new() });
         }
 
-        let mut public = vec![0; 256];
+        let mut public = vec![0; POINT_CAPACITY];
         let buffer = public.as_mut_ptr();
         let capacity = public.len();
         let length = (functions.EC_POINT_point2oct)(
@@ -203,42 +213,42 @@ struct RsaCall {
 }
 
 /// Signs or decrypts in the cluster if `key` is a reference, and otherwise calls OpenSSL's built-in
-/// function.
+/// function. Returns the number of bytes written to `to`, or -1 on failure.
 ///
 /// # Safety
 /// `key` must be a live `RSA` of the loaded libcrypto, `from` must be NULL or valid for reads of
 /// `length` bytes, and `to` must be valid for writes of as many bytes as the key's modulus has.
 unsafe fn transform<T: AsRef<[u8]>>(
     RsaCall { length, from, to, key, padding }: RsaCall,
-    run: fn(&KeyReference, Padding, &[u8]) -> Result<T, String>,
-    original: fn(&Methods) -> Transform,
+    run_in_cluster: fn(&KeyReference, Padding, &[u8]) -> Result<T, String>,
+    select_builtin: fn(&Methods) -> Transform,
 ) -> c_int {
     let Some((libcrypto, methods)) = loaded() else { return -1 };
     // SAFETY: OpenSSL passes a live key, `length` bytes of input, and an output buffer as long as
     // the modulus.
     unsafe {
         let Some(reference) = rsa_reference(&libcrypto.functions, key) else {
-            return original(methods)(length, from, to, key, padding);
+            let builtin = select_builtin(methods);
+            return builtin(length, from, to, key, padding);
         };
 
-        let data = input(from, length);
-        let result = parse_padding(padding).and_then(|padding| run(&reference, padding, data));
-
-        let capacity = reference.public.len();
-        match result {
-            Ok(output) => {
-                let output = output.as_ref();
-                if output.len() > capacity {
-                    return -1;
-                }
-                to.copy_from_nonoverlapping(output.as_ptr(), output.len());
-                c_int::try_from(output.len()).unwrap_or(-1)
-            }
+        let data = input_slice(from, length);
+        let result =
+            parse_padding(padding).and_then(|padding| run_in_cluster(&reference, padding, data));
+        let output = match &result {
+            Ok(output) => output.as_ref(),
             Err(reason) => {
-                libcrypto.report(&reason);
-                -1
+                libcrypto.report(reason);
+                return -1;
             }
+        };
+
+        let modulus_length = reference.public.len();
+        if output.len() > modulus_length {
+            return -1;
         }
+        to.copy_from_nonoverlapping(output.as_ptr(), output.len());
+        c_int::try_from(output.len()).unwrap_or(-1)
     }
 }
 
@@ -267,12 +277,9 @@ unsafe extern "C" fn sign_rsa(
     key: *mut Rsa,
     padding: c_int,
 ) -> c_int {
+    let call = RsaCall { length, from, to, key, padding };
     // SAFETY: guaranteed by the caller.
-    unsafe {
-        transform(RsaCall { length, from, to, key, padding }, super::sign_rsa, |methods| {
-            methods.sign_rsa
-        })
-    }
+    unsafe { transform(call, super::sign_rsa, |methods| methods.builtin_sign_rsa) }
 }
 
 /// Decrypts with an RSA private key. This is the `priv_dec` callback of kmu's `RSA_METHOD`.
@@ -286,15 +293,13 @@ unsafe extern "C" fn decrypt_rsa(
     key: *mut Rsa,
     padding: c_int,
 ) -> c_int {
+    let call = RsaCall { length, from, to, key, padding };
     // SAFETY: guaranteed by the caller.
-    unsafe {
-        transform(RsaCall { length, from, to, key, padding }, super::decrypt_rsa, |methods| {
-            methods.decrypt_rsa
-        })
-    }
+    unsafe { transform(call, super::decrypt_rsa, |methods| methods.builtin_decrypt_rsa) }
 }
 
-/// Generates a key in the cluster, and turns `key` into a reference to it.
+/// Generates a key in the cluster, and turns `key` into a reference to it. Returns 1 on success and
+/// 0 on failure.
 ///
 /// # Safety
 /// `key` must be a live `RSA` of the loaded libcrypto that no other thread uses, and `exponent`
@@ -309,7 +314,7 @@ unsafe extern "C" fn generate_rsa(
     let functions = &libcrypto.functions;
     // SAFETY: OpenSSL passes a live exponent and a new key, which takes ownership of the `BIGNUM`s.
     unsafe {
-        let exponent = bytes(functions, exponent);
+        let exponent = bignum_to_bytes(functions, exponent);
         let reference = match super::generate_rsa(u32::try_from(bits).unwrap_or(0), &exponent) {
             Ok(reference) => reference,
             Err(reason) => {
@@ -320,15 +325,15 @@ unsafe extern "C" fn generate_rsa(
 
         // The private exponent holds the handle. `rsa_number` fails only if the modulus is too
         // short for that, and no HSM key is.
-        let secret =
+        let fake_private_exponent =
             fake_pem::rsa_number(reference.public.len(), reference.handle.0).unwrap_or_default();
-        let n = number(functions, &reference.public);
-        let e = number(functions, &exponent);
-        let d = number(functions, &secret);
+        let n = new_bignum(functions, &reference.public);
+        let e = new_bignum(functions, &exponent);
+        let d = new_bignum(functions, &fake_private_exponent);
 
         // Set the primes and CRT parameters to zero, because OpenSSL can't write the key to a file
         // if they are missing.
-        let zero = || number(functions, &[]);
+        let zero = || new_bignum(functions, &[]);
         let is_set = (functions.RSA_set0_key)(key, n, e, d) == 1
             && (functions.RSA_set0_factors)(key, zero(), zero()) == 1
             && (functions.RSA_set0_crt_params)(key, zero(), zero(), zero()) == 1;
@@ -354,25 +359,25 @@ unsafe extern "C" fn sign_ec(
     // of `r` and `s`.
     unsafe {
         let Some(reference) = ec_reference(functions, key) else {
-            return (methods.sign_ec)(hash, length, inverse, precomputed_r, key);
+            return (methods.builtin_sign_ec)(hash, length, inverse, precomputed_r, key);
         };
 
-        let hash = input(hash, length);
-        match super::sign_ec(&reference, hash) {
-            Ok(signed) => {
-                let (r, s) = signed.split_at(signed.len() / 2);
-                let signature = (functions.ECDSA_SIG_new)();
-                let [r, s] = [r, s].map(|bytes| number(functions, bytes));
-                // Creating and filling in the signature fails only if OpenSSL is out of memory.
-                let is_set =
-                    !signature.is_null() && (functions.ECDSA_SIG_set0)(signature, r, s) == 1;
-                if is_set { signature } else { null_mut() }
-            }
+        let hash = input_slice(hash, length);
+        let r_and_s = match super::sign_ec(&reference, hash) {
+            Ok(r_and_s) => r_and_s,
             Err(reason) => {
                 libcrypto.report(&reason);
-                null_mut()
+                return null_mut();
             }
-        }
+        };
+
+        // Creating and filling in the signature fails only if OpenSSL is out of memory.
+        let (r_bytes, s_bytes) = r_and_s.split_at(r_and_s.len() / 2);
+        let signature = (functions.ECDSA_SIG_new)();
+        let r = new_bignum(functions, r_bytes);
+        let s = new_bignum(functions, s_bytes);
+        let is_set = !signature.is_null() && (functions.ECDSA_SIG_set0)(signature, r, s) == 1;
+        if is_set { signature } else { null_mut() }
     }
 }
 
@@ -394,7 +399,7 @@ unsafe extern "C" fn derive_ec(
     // SAFETY: guaranteed by the caller.
     unsafe {
         if ec_reference(&libcrypto.functions, key).is_none() {
-            return (methods.derive_ec)(secret, length, peer, key);
+            return (methods.builtin_derive_ec)(secret, length, peer, key);
         }
     }
     libcrypto.report(&super::reject_ecdh());

@@ -122,7 +122,7 @@ struct ProcessLogin {
 
 static LOGIN: PerProcess<Mutex<ProcessLogin>> = PerProcess::new();
 
-fn loaded() -> &'static Product {
+fn loaded_product() -> &'static Product {
     LOADED.get().copied().unwrap_or(&ENGINE)
 }
 
@@ -136,14 +136,14 @@ fn load(product: &'static Product) {
             product.frontend.log.file();
             product
         });
-        cluster()
+        cluster_config()
     });
 
     if let Err(error) = result {
         // Log the error instead of failing; it is reported again when a key is used. If loading
         // failed, some programs would carry on without this library, and sign with the fake private
         // key in their PEM file instead of the HSM's key.
-        loaded().frontend.log.write(Level::Error, &error.reason);
+        loaded_product().frontend.log.write(Level::Error, &error.reason);
     }
 }
 
@@ -152,7 +152,7 @@ fn load(product: &'static Product) {
 /// functions.
 fn report_loading(result: Result<(), LoadError>) -> c_int {
     let Err(error) = result else { return 1 };
-    let log = &loaded().frontend.log;
+    let log = &loaded_product().frontend.log;
     if log.is_enabled(Level::Error) {
         log.write(Level::Error, &error);
     } else {
@@ -162,12 +162,12 @@ fn report_loading(result: Result<(), LoadError>) -> c_int {
 }
 
 /// Returns the cluster configuration, reading it on first use.
-fn cluster() -> Result<ClusterConfig> {
+fn cluster_config() -> Result<ClusterConfig> {
     if let Some(config) = lock_cluster().clone() {
         return Ok(config);
     }
 
-    let product = loaded();
+    let product = loaded_product();
     let clusters = product
         .frontend
         .clusters(library_path().as_deref(), for_openssl)
@@ -175,6 +175,8 @@ fn cluster() -> Result<ClusterConfig> {
     let Some(first) = clusters.into_iter().next() else {
         return Err(Error::new(CKR_GENERAL_ERROR, "the configuration contains no cluster"));
     };
+
+    // If another thread has cached a configuration meanwhile, use that one.
     Ok(lock_cluster().get_or_insert(first).clone())
 }
 
@@ -182,8 +184,8 @@ fn cluster() -> Result<ClusterConfig> {
 fn for_openssl(options: Options) -> Options {
     const TARGETS: &str = "OpenSSL faults can target functions such as C_Sign";
     Options {
-        warn: |text| loaded().frontend.log.warn(text),
-        find_command: |name| loaded().frontend.ignore_command(name, TARGETS),
+        warn: |text| loaded_product().frontend.log.warn(text),
+        find_command: |name| loaded_product().frontend.ignore_command(name, TARGETS),
         ..options
     }
 }
@@ -199,7 +201,7 @@ pub fn reset() {
     let mut login = lock(LOGIN.get());
     *login = ProcessLogin::default();
     *lock_cluster() = None;
-    loaded().frontend.reset();
+    loaded_product().frontend.reset();
 }
 
 /// Runs an operation for OpenSSL, logging in first if necessary. The error message is for OpenSSL's
@@ -208,7 +210,7 @@ fn run<T>(name: &'static str, operation: impl FnOnce(&Client) -> Result<T>) -> R
     match kmu_client::call(|| run_logged_in(operation)) {
         Ok(value) => {
             end_call("OpenSSL", CKR_OK);
-            loaded().frontend.log.write(Level::Debug, &format_args!("{name}: CKR_OK"));
+            loaded_product().frontend.log.write(Level::Debug, &format_args!("{name}: CKR_OK"));
             Ok(value)
         }
         Err(error) => {
@@ -237,17 +239,18 @@ fn run_logged_in<T>(operation: impl FnOnce(&Client) -> Result<T>) -> Result<T> {
 fn log_failure(name: &str, error: &Error) -> String {
     let code = u32::try_from(error.code).ok().and_then(cryptoki::code_name);
     let text = format!("{name}: {}: {}", code.unwrap_or_default(), error.reason);
-    loaded().frontend.log.write(Level::Error, &text);
+    loaded_product().frontend.log.write(Level::Error, &text);
     text
 }
 
 /// Returns this process's client, logging in if necessary.
 fn log_in() -> Result<Arc<Client>> {
-    let mut login = lock(LOGIN.get());
-    if let Some(client) = &login.client {
+    let mut cache = lock(LOGIN.get());
+    if let Some(client) = &cache.client {
         return Ok(Arc::clone(client));
     }
-    if let Some(error) = &login.rejected {
+    // Don't retry a wrong password, because that would lock the user out.
+    if let Some(error) = &cache.rejected {
         return Err(error.clone());
     }
 
@@ -256,21 +259,30 @@ fn log_in() -> Result<Arc<Client>> {
         Error::new(CKR_PIN_INCORRECT, format!("{variable} must be user:password"))
     })?;
 
-    let configure = loaded().frontend.configure();
-    let mut client = Client::open_as(&cluster()?, &configure, |_| loaded().library)?;
-    // Azure's engine doesn't generate short RSA keys, although its PKCS#11 library does.
-    client.has_short_rsa = false;
+    let client = open_client()?;
 
     let answer = client.login().log_in("C_Login", LoginType::CryptoUser, name, password);
     if let Err(status) = answer {
         let is_wrong_password = status.code == ReturnCode::LOGIN_FAILURE;
         let error = login_error(status, variable, name);
         if is_wrong_password {
-            login.rejected = Some(error.clone());
+            cache.rejected = Some(error.clone());
         }
         return Err(error);
     }
-    Ok(Arc::clone(login.client.insert(Arc::new(client))))
+
+    let client = Arc::new(client);
+    cache.client = Some(Arc::clone(&client));
+    Ok(client)
+}
+
+/// Connects to the cluster, without logging in.
+fn open_client() -> Result<Client> {
+    let configure = loaded_product().frontend.configure();
+    let mut client = Client::open_as(&cluster_config()?, &configure, |_| loaded_product().library)?;
+    // Azure's engine doesn't generate short RSA keys, although its PKCS#11 library does.
+    client.has_short_rsa = false;
+    Ok(client)
 }
 
 /// Returns the name and value of the first environment variable that holds a PIN.
@@ -283,7 +295,7 @@ fn read_pin() -> Result<(&'static str, Zeroizing<String>)> {
         }
     }
 
-    let variable = loaded().pin;
+    let variable = loaded_product().pin;
     let reason = format!(
         "{variable} is not set: set it to user:password, and make sure that a web server's workers \
          inherit it. For nginx, add the line env {variable};"
@@ -327,7 +339,7 @@ impl KeyReference {
         let key = answer.into_result().map_err(lookup_error)?;
 
         if key.class != Class::Private || key.modulus != self.public {
-            let command = match loaded().library {
+            let command = match loaded_product().library {
                 Library::Aws3 | Library::Azure => "getCaviumPrivKey",
                 _ => "cloudhsm-cli key generate-file",
             };
@@ -350,7 +362,7 @@ fn lookup_error(status: Status) -> Error {
         let reason = format!(
             "the user in {} has no such key in this cluster: the key was deleted or belongs to \
              another user, or KMU_STATE is unset or points to another cluster",
-            loaded().pin
+            loaded_product().pin
         );
         error.reason = reason.into();
     }
@@ -423,7 +435,7 @@ fn sign_ec(key: &KeyReference, hash: &[u8]) -> Result<Vec<u8>, String> {
 }
 
 fn check_signing_curve(key: &Key) -> Result<()> {
-    let curves = loaded().curves;
+    let curves = loaded_product().curves;
     // For an EC key, `modulus_bits` holds the curve's NID.
     if curves.iter().any(|(nid, _)| *nid == key.modulus_bits) {
         return Ok(());

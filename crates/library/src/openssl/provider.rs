@@ -43,7 +43,7 @@ const STATUS_ACTIVE: c_int = 1;
 
 static FUNCTIONS: OnceLock<ProviderFunctions> = OnceLock::new();
 
-/// Initializes the provider.
+/// Initializes the provider. On success, fills in `provider_table` and `state`, and returns 1.
 ///
 /// # Safety
 /// `core_table` must be libcrypto's dispatch table, with at least one function. `provider_table`
@@ -64,6 +64,7 @@ unsafe extern "C" fn OSSL_provider_init(
         let result = install_methods(&library);
         if result.is_ok() {
             provider_table.write(DISPATCH_TABLE.0.as_ptr());
+            // The provider has no state of its own, so OpenSSL's handle stands in for it.
             state.write(core);
         }
         super::report_loading(result)
@@ -88,7 +89,8 @@ unsafe fn install_methods(library: &SharedObject) -> Result<(), LoadError> {
     }
 }
 
-/// The `get_params` callback, which reports the provider's name, version and status.
+/// The `get_params` callback, which reports the provider's name, version and status. It fills in
+/// those that `wanted` asks for, and returns 1 on success and 0 on failure.
 ///
 /// # Safety
 /// `wanted` must be NULL or a terminated, writable array of `OSSL_PARAM`.
