@@ -1,12 +1,12 @@
 //! `C_GetAttributeValue` and `C_SetAttributeValue`.
 
 use cryptoki_sys::*;
-use kmu_hsm::StoredCertificate;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::names::Handle;
 
 use super::call::Call;
+use super::certificates::is_stored_object;
 use super::error::{Error, Result};
 use super::key_kind::KeyKind;
 use super::objects::{self, AttributeData};
@@ -22,7 +22,7 @@ pub fn read(
     attributes: &[(CK_ATTRIBUTE_TYPE, CK_ULONG)],
 ) -> Result<Vec<Result<AttributeData, CK_RV>>> {
     let handle = call.object(object)?;
-    if StoredCertificate::has(handle) {
+    if is_stored_object(handle) {
         let certificate = stored_objects::read(call, handle)?;
         let values =
             attributes.iter().map(|(attribute, _)| certificates::read(&certificate, *attribute));
@@ -31,6 +31,7 @@ pub fn read(
 
     call.send(Operation::Read, |request| {
         let key = request.describe_key(handle).into_result()?;
+        // Keys of unsupported types, such as DSA and RC4, are hidden from programs.
         if KeyKind::from_key(&key).is_none() {
             return Err(Error::CKR_KEY_HANDLE_INVALID);
         }
@@ -38,13 +39,12 @@ pub fn read(
         let mut secrets = SecretValues::new(&key);
         let mut values = Vec::new();
         for &(attribute, capacity) in attributes {
-            let value = match objects::read(call.token.rules, &key, attribute) {
-                Ok(AttributeData::Secret) => match secrets.read(request, attribute, capacity)? {
-                    Some(bytes) => Ok(AttributeData::Known(bytes)),
-                    None => Err(CKR_ATTRIBUTE_SENSITIVE),
-                },
-                other => other,
-            };
+            let mut value = objects::read(call.token.rules, &key, attribute);
+            // `Secret` is a placeholder for key material, which the HSM may refuse to export.
+            if matches!(value, Ok(AttributeData::Secret)) {
+                let exported = secrets.read(request, attribute, capacity)?;
+                value = exported.map(AttributeData::Known).ok_or(CKR_ATTRIBUTE_SENSITIVE);
+            }
             values.push(value);
         }
         Ok(values)
@@ -59,13 +59,15 @@ pub fn set(
 ) -> Result<()> {
     // Don't report an invalid handle yet, because the error from `check_edits` takes precedence.
     if let Ok(handle) = call.object(object)
-        && StoredCertificate::has(handle)
+        && is_stored_object(handle)
     {
         return stored_objects::change(call, handle, template);
     }
 
     new_keys::check_edits(call, Edit::Modify)?;
     let handle = call.object(object)?;
+
+    // An officer changes a key's trust with a template that has only `CKA_TRUSTED`.
     if let [entry] = template
         && entry.attribute == CKA_TRUSTED
         && call.token.is_officer()

@@ -78,14 +78,14 @@ impl Call<'_> {
         if !self.token.rules.is_standard && FRONTEND.log.is_enabled(Level::Warn) {
             self.warn_of_duplicate_id(handle);
         }
-        lock(&self.token.objects).number(handle)
+        lock(&self.token.objects).object_handle(handle)
     }
 
     /// Logs a warning if another key of the same class has the new key's `CKA_ID`.
-    fn warn_of_duplicate_id(self, new: Handle) {
+    fn warn_of_duplicate_id(self, new_key: Handle) {
         let is_duplicate = self.token.with(|session| {
             let request = session.begin_without_fault();
-            let key = request.describe_key(new).into_result()?;
+            let key = request.describe_key(new_key).into_result()?;
             let id = key.id.as_bytes();
             if id.is_empty() {
                 return Ok(false);
@@ -96,6 +96,7 @@ impl Call<'_> {
                 class: Some(key.class.number().into()),
                 ..FindKey::default()
             };
+            // The new key itself is one of the results.
             Ok(request.find_key(&filter).into_result()?.len() > 1)
         });
 
@@ -149,7 +150,7 @@ pub fn end<T>(operation: &mut Option<T>) -> Result<T> {
 /// Fails with `CKR_OPERATION_ACTIVE` if `interrupts_multi_part` is true, meaning that a single-part
 /// call such as `C_Digest` was made in the middle of a multi-part operation. The real library
 /// returns an incorrect result instead of failing.
-pub fn check_order(interrupts_multi_part: bool) -> Result<()> {
+pub fn check_not_multi_part(interrupts_multi_part: bool) -> Result<()> {
     let reason =
         "a multi-part operation is in progress: finish it with the matching Final function";
     if interrupts_multi_part { Err(Error::new(CKR_OPERATION_ACTIVE, reason)) } else { Ok(()) }

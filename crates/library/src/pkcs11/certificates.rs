@@ -134,6 +134,11 @@ impl SessionObjects {
     }
 }
 
+/// Whether `handle` refers to a certificate or data object, as opposed to a key.
+pub fn is_stored_object(handle: Handle) -> bool {
+    StoredCertificate::has(handle)
+}
+
 /// Whether `handle` refers to a session object.
 pub fn is_session_object(handle: Handle) -> bool {
     handle.0 & SESSION_FLAG == SESSION_FLAG
@@ -141,7 +146,7 @@ pub fn is_session_object(handle: Handle) -> bool {
 
 /// Returns whether a template's `CKA_CLASS` is one that this module handles: `CKO_CERTIFICATE`, or
 /// also `CKO_DATA` in standard mode (`KMU_PKCS11=standard`).
-pub fn is_class(rules: &Rules, class: &TemplateAttribute<'_>) -> bool {
+pub fn handles_class(rules: &Rules, class: &TemplateAttribute<'_>) -> bool {
     match class.number() {
         Ok(CKO_DATA) => rules.is_standard,
         Ok(CKO_CERTIFICATE) => true,
@@ -161,15 +166,18 @@ fn find_row(
 }
 
 /// Returns an attribute's stored value, without falling back to a default.
-pub fn stored(certificate: &StoredCertificate, attribute: CK_ATTRIBUTE_TYPE) -> Option<&[u8]> {
+pub fn stored_value(
+    certificate: &StoredCertificate,
+    attribute: CK_ATTRIBUTE_TYPE,
+) -> Option<&[u8]> {
     let is_match = |(number, _): &&(u32, _)| CK_ATTRIBUTE_TYPE::from(*number) == attribute;
     certificate.attributes.iter().find(is_match).map(|(_, value)| value.as_slice())
 }
 
 /// Returns `CKO_DATA` or `CKO_CERTIFICATE`. Both are stored as a `StoredCertificate`, and a data
 /// object is recognized by having a stored `CKA_CLASS`.
-pub fn class(certificate: &StoredCertificate) -> CK_OBJECT_CLASS {
-    if stored(certificate, CKA_CLASS).is_some() { CKO_DATA } else { CKO_CERTIFICATE }
+pub fn class_of(certificate: &StoredCertificate) -> CK_OBJECT_CLASS {
+    if stored_value(certificate, CKA_CLASS).is_some() { CKO_DATA } else { CKO_CERTIFICATE }
 }
 
 /// Whether a boolean attribute is `CK_TRUE`.
@@ -182,17 +190,17 @@ pub fn read(
     certificate: &StoredCertificate,
     attribute: CK_ATTRIBUTE_TYPE,
 ) -> Result<AttributeData, CK_RV> {
-    let class = class(certificate);
+    let class = class_of(certificate);
     let row = find_row(class, attribute).ok_or(CKR_ATTRIBUTE_TYPE_INVALID)?;
 
     let value = match attribute {
         CKA_CLASS => class.to_ne_bytes().to_vec(),
         CKA_CERTIFICATE_TYPE => CKC_X_509.to_ne_bytes().to_vec(),
         CKA_CHECK_VALUE => {
-            let der = stored(certificate, CKA_VALUE).unwrap_or_default();
+            let der = stored_value(certificate, CKA_VALUE).unwrap_or_default();
             Hash::Sha1.of(der)[..CHECK_VALUE_LENGTH].to_vec()
         }
-        _ => match stored(certificate, attribute) {
+        _ => match stored_value(certificate, attribute) {
             Some(value) => value.to_vec(),
             None => row.default_value(),
         },
@@ -208,6 +216,7 @@ pub fn attributes_to_store<'a>(
 ) -> Result<Vec<(u32, &'a [u8])>> {
     let mut attributes = Vec::new();
     for (index, entry) in template.iter().enumerate() {
+        // In standard mode, an attribute may repeat only with the same value, and is stored once.
         if rules.is_standard {
             let earlier = &template[..index];
             template::check_repetition(rules, earlier, entry)?;
@@ -223,9 +232,12 @@ pub fn attributes_to_store<'a>(
         row.check(rules, class, entry)?;
 
         if row.is_stored(rules, class, entry) {
+            // Normalize a boolean to `CK_TRUE` or `CK_FALSE`.
             let value =
                 if row.is_boolean() { template::boolean(entry.boolean()?) } else { entry.value };
-            attributes.push((u32::try_from(entry.attribute).unwrap_or(u32::MAX), value));
+            // Every attribute that has a row fits in 32 bits.
+            let attribute = u32::try_from(entry.attribute).unwrap_or(u32::MAX);
+            attributes.push((attribute, value));
         }
     }
     Ok(attributes)
@@ -260,7 +272,8 @@ impl ObjectAttributeRow {
             if self.is_boolean() {
                 return Ok(entry.boolean().is_ok());
             }
-            // The only other attribute with a fixed value is `CKA_CERTIFICATE_CATEGORY`.
+            // The only other attribute with a fixed value is `CKA_CERTIFICATE_CATEGORY`. Only a
+            // full `CK_ULONG` overrides it. A value of another length must pass the check below.
             if entry.value.len() == self.max_length {
                 return Ok(entry.number()? <= MAX_CATEGORY);
             }
@@ -268,6 +281,7 @@ impl ObjectAttributeRow {
 
         match self.symbol {
             ONLY_TRUE => entry.boolean(),
+            // This accepts `CK_FALSE`, the number 0 and an empty value.
             ONLY_FALSE => Ok(entry.value.iter().all(|byte| *byte == 0)),
             _ => Ok(true),
         }
@@ -281,11 +295,14 @@ impl ObjectAttributeRow {
         entry: &TemplateAttribute<'_>,
     ) -> bool {
         if self.has_fixed_value() {
+            // Store only an override, which is a complete boolean or number.
             return self.can_override_fixed_value(rules) && entry.value.len() == self.max_length;
         }
 
         match self.attribute {
+            // An object without a stored class is a certificate.
             CKA_CLASS => class != CKO_CERTIFICATE,
+            // The type is always X.509.
             CKA_CERTIFICATE_TYPE => false,
             _ => true,
         }

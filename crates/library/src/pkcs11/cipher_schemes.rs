@@ -18,7 +18,8 @@ const GCM_IV_LENGTH: usize = 12;
 /// The default IV of AES key wrap (RFC 3394).
 const DEFAULT_IV: [u8; 8] = [0xa6; 8];
 
-/// Converts a mechanism and its parameter to a cipher scheme.
+/// Converts a mechanism and its parameter to a cipher scheme. `row` is the mechanism's entry in the
+/// table of supported mechanisms.
 pub fn cipher_scheme(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,
@@ -34,11 +35,7 @@ pub fn cipher_scheme(
         CipherMode::Ecb => CipherScheme::Ecb,
         CipherMode::Cbc => CipherScheme::Cbc(mechanism.bytes()?.to_vec()),
         CipherMode::CbcPadded => CipherScheme::CbcPadded(mechanism.bytes()?.to_vec()),
-        CipherMode::Counter => {
-            let (bits, block) = parameter::split_number(mechanism.bytes()?)
-                .ok_or_else(|| invalid("the parameter must be a CK_AES_CTR_PARAMS"))?;
-            CipherScheme::Counter { block: block.to_vec(), bits: u32::try_from(bits).unwrap_or(0) }
-        }
+        CipherMode::Counter => counter_scheme(mechanism.bytes()?)?,
         CipherMode::Gcm => {
             let GcmParameters { iv, additional_data, tag_length } =
                 gcm_with_iv(token, mechanism, direction)?;
@@ -63,40 +60,51 @@ pub fn cipher_scheme(
     })
 }
 
+/// Parses a `CK_AES_CTR_PARAMS`: the counter's width in bits, then the initial counter block.
+fn counter_scheme(parameter: &[u8]) -> Result<CipherScheme> {
+    let (bits, block) = parameter::split_number(parameter)
+        .ok_or_else(|| invalid("the parameter must be a CK_AES_CTR_PARAMS"))?;
+    // An oversized width becomes 0, which the HSM rejects too.
+    Ok(CipherScheme::Counter { block: block.to_vec(), bits: u32::try_from(bits).unwrap_or(0) })
+}
+
 /// Converts a mechanism and its parameter to the HSM's wrap mechanism.
 pub fn wrap_mechanism(
     token: &Token,
-    mechanism: &RequestedMechanism<'_>,
+    requested: &RequestedMechanism<'_>,
     row: &Mechanism,
     direction: Direction,
 ) -> Result<WrapMechanism> {
-    let mut how = without_parameters(wrap_algorithm(token, row)?);
-    match how.mechanism {
+    let algorithm = wrap_algorithm(token, row)?;
+    let mut wrap = without_parameters(algorithm);
+    match algorithm {
         Wrapping::AesGcm => {
-            let gcm = gcm_with_iv(token, mechanism, direction)?;
+            let gcm = gcm_with_iv(token, requested, direction)?;
+            // If the IV is left unset, the HSM generates one while wrapping.
             if !token.rules.generates_iv(direction) {
-                how.initialization_vector = Some(gcm.iv);
+                wrap.initialization_vector = Some(gcm.iv);
             }
-            how.additional_data = gcm.additional_data;
-            how.tag_length = tag_byte(gcm.tag_length)?;
+            wrap.additional_data = gcm.additional_data;
+            wrap.tag_length = tag_length_as_u8(gcm.tag_length)?;
         }
         Wrapping::CloudHsmAesGcm => {
-            let (additional_data, tag_length) = cloudhsm_gcm(mechanism)?;
-            how.additional_data = additional_data;
-            how.tag_length = tag_byte(tag_length)?;
+            let (additional_data, tag_length) = cloudhsm_gcm(requested)?;
+            wrap.additional_data = additional_data;
+            wrap.tag_length = tag_length_as_u8(tag_length)?;
         }
         Wrapping::RsaOaep | Wrapping::RsaAes => {
-            how.hash = wrapping_hash(token.rules, &mechanism.parameter)?;
+            wrap.hash = wrapping_hash(token.rules, &requested.parameter)?;
         }
+        // Some libraries accept a custom IV for `CKM_AES_KEY_WRAP`, whichever algorithm it maps to.
         _ if row.number == CKM_AES_KEY_WRAP && token.rules.accepts_key_wrap_ivs => {
-            how.initialization_vector = key_wrap_iv(mechanism.bytes()?)?;
+            wrap.initialization_vector = key_wrap_iv(requested.bytes()?)?;
         }
         Wrapping::NistAesWrapNoPad | Wrapping::AesKeyWrapPadPkcs5 => {
-            check_default_iv(mechanism.bytes()?)?;
+            check_default_iv(requested.bytes()?)?;
         }
-        _ => mechanism.check_no_parameter()?,
+        _ => requested.check_no_parameter()?,
     }
-    Ok(how)
+    Ok(wrap)
 }
 
 /// The algorithm that implements a wrap mechanism in this library.
@@ -191,7 +199,7 @@ fn gcm_with_iv(
         })?;
     }
 
-    let tag_length = tag_length(*tag_bits)?;
+    let tag_length = tag_bits_to_bytes(*tag_bits)?;
     Ok(GcmParameters { iv, additional_data: additional_data.clone(), tag_length })
 }
 
@@ -203,10 +211,10 @@ fn cloudhsm_gcm(mechanism: &RequestedMechanism<'_>) -> Result<(Vec<u8>, usize)> 
     if iv.is_some() {
         return Err(invalid("pIv must be NULL: the IV is prepended to the ciphertext"));
     }
-    Ok((additional_data.clone(), tag_length(*tag_bits)?))
+    Ok((additional_data.clone(), tag_bits_to_bytes(*tag_bits)?))
 }
 
-fn tag_length(bits: CK_ULONG) -> Result<usize> {
+fn tag_bits_to_bytes(bits: CK_ULONG) -> Result<usize> {
     match usize::try_from(bits) {
         Ok(bits) if bits.is_multiple_of(8) => Ok(bits / 8),
         _ => Err(invalid("ulTagBits must be a multiple of 8")),
@@ -225,6 +233,6 @@ fn oaep_hash(rules: &Rules, oaep: &OaepParameters<'_>) -> Result<Hash> {
     Ok(parameter::common_hash(oaep.hash, oaep.mask)?.into())
 }
 
-fn tag_byte(tag_length: usize) -> Result<u8> {
+fn tag_length_as_u8(tag_length: usize) -> Result<u8> {
     u8::try_from(tag_length).map_err(|_| invalid("ulTagBits must be 128"))
 }

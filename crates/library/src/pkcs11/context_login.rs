@@ -64,6 +64,7 @@ fn check_pin(token: &Token, function: &'static str, pin: &[u8]) -> Result<()> {
         }
     };
 
+    // The check logs in on a separate HSM session, which isn't needed afterward.
     let mut session = token.client.check_password(function, name, password)?;
     Ok(session.begin_without_fault().log_out().into_result()?)
 }

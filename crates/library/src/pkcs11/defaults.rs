@@ -71,13 +71,14 @@ const IF_UNWRAPPED: u8 = b'u';
 
 impl Defaults {
     /// Returns the default boolean attributes for a new object of this class. An attribute whose
-    /// default is `+` (see the module docs) is true if `can_have` returns true for it.
+    /// default is `IF_SUPPORTED` is true if `can_have` returns true for it.
     pub fn for_class(
         &self,
         class: CK_OBJECT_CLASS,
         access: Access,
         can_have: impl Fn(CK_ATTRIBUTE_TYPE) -> bool,
     ) -> Vec<(CK_ATTRIBUTE_TYPE, bool)> {
+        // Each table row has one symbol per object class, in the order of `CLASSES`.
         let Some(column) = CLASSES.iter().position(|known| *known == class) else {
             return Vec::new();
         };

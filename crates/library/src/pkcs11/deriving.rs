@@ -2,7 +2,6 @@
 
 use cryptoki_sys::*;
 use kmu_client::{curve_of, raw_point};
-use kmu_hsm::SignatureScheme;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::derivation::{CounterInput, Derivation};
 use kmu_hsm::crypto::mac::MacScheme;
@@ -11,6 +10,7 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::key::{Class, Key, KeyType};
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{SignatureScheme, Status};
 
 use super::attribute_tables::Access;
 use super::call::Call;
@@ -27,7 +27,7 @@ use super::vendor;
 /// Implements `C_DeriveKey`. Only secret keys can be derived.
 pub fn derive_key(
     call: Call<'_>,
-    keys: &mut Vec<Handle>,
+    session_keys: &mut Vec<Handle>,
     mechanism: &RequestedMechanism<'_>,
     base: CK_OBJECT_HANDLE,
     template: &[TemplateAttribute<'_>],
@@ -45,8 +45,9 @@ pub fn derive_key(
     let new_key = template::read(call.token.rules, Access::Derive, kind, template)?;
     call.check_new(&new_key)?;
 
-    let requested_length = requested_length(call.token, template, key_type)?;
-    let mut derivation = derivation(call.token, mechanism)?;
+    let requested_length = length_from_template(call.token, template, key_type)?;
+    let derivation = parse_derivation(call.token, mechanism)?;
+    // An AES key has a default length only with ECDH.
     let needs_length = kind == KeyKind::Aes && !matches!(derivation, Derivation::Ecdh { .. });
     if needs_length && requested_length.is_none() {
         return Err(Error::new(CKR_TEMPLATE_INCOMPLETE, "CKA_VALUE_LEN is missing"));
@@ -56,33 +57,47 @@ pub fn derive_key(
         let usage = KeyUsage { mechanism: row, ability: Attribute::Derive };
         let accepts = |base_key: &Key| can_derive_from(base_key, &derivation);
         let base_key = key_check::check_key_with(call.token, request, base, usage, accepts)?;
-        if let Derivation::Ecdh { point, .. } = &mut derivation
-            && let Some(curve) = curve_of(&base_key)
-        {
-            check_ecdh_curve(call.token, curve.key_bits)?;
-            *point = raw_point(curve, point).to_vec();
-        }
+        let derivation = adapt_to_curve(call.token, derivation, &base_key)?;
 
         let length = requested_length.unwrap_or_else(|| default_length(&base_key, kind));
         let derived = request.derive_key(base, &derivation, key_type, length, &new_key);
-        derived.into_result().map_err(|status| match status.code {
-            ReturnCode::DUPLICATE_KEY_ID => status.into(),
-            _ => Error::from(status).for_invalid_value(CKR_MECHANISM_PARAM_INVALID),
-        })
+        derived.into_result().map_err(derive_error)
     })?;
-    Ok(call.register_new_key(keys, handle, new_key.token))
+    Ok(call.register_new_key(session_keys, handle, new_key.token))
+}
+
+/// For ECDH, checks that the base key's curve is allowed, and converts the peer's point to raw
+/// form. Any other derivation is returned unchanged.
+fn adapt_to_curve(token: &Token, mut derivation: Derivation, base_key: &Key) -> Result<Derivation> {
+    if let Derivation::Ecdh { point, .. } = &mut derivation
+        && let Some(curve) = curve_of(base_key)
+    {
+        check_ecdh_curve(token, curve.key_bits)?;
+        *point = raw_point(curve, point).to_vec();
+    }
+    Ok(derivation)
+}
+
+/// Converts the HSM's refusal to derive a key. An invalid value is blamed on the mechanism's
+/// parameter, except for a duplicate ID, which comes from the template.
+fn derive_error(status: Status) -> Error {
+    match status.code {
+        ReturnCode::DUPLICATE_KEY_ID => status.into(),
+        _ => Error::from(status).for_invalid_value(CKR_MECHANISM_PARAM_INVALID),
+    }
 }
 
 /// The new key's length in bytes, if the template or the key type determines it.
-fn requested_length(
+fn length_from_template(
     token: &Token,
     template: &[TemplateAttribute<'_>],
     key_type: KeyType,
 ) -> Result<Option<usize>> {
+    // Triple DES keys have a fixed length, so they need no `CKA_VALUE_LEN`.
     if template::find(template, CKA_VALUE_LEN).is_none() && key_type != KeyType::Des3 {
         return Ok(None);
     }
-    let length = new_keys::length(token, template, key_type)?;
+    let length = new_keys::secret_length(token, template, key_type)?;
     Ok(Some(length as usize))
 }
 
@@ -115,7 +130,7 @@ fn check_ecdh_curve(token: &Token, bits: u16) -> Result<()> {
     Ok(())
 }
 
-fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Result<Derivation> {
+fn parse_derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Result<Derivation> {
     match &mechanism.parameter {
         Parameter::Ecdh { function, shared_info, point } => Ok(Derivation::Ecdh {
             point: point.to_vec(),
@@ -165,7 +180,7 @@ fn counter_input(parts: &[DataParameter<'_>]) -> Result<Vec<CounterInput>> {
 
 fn standard_part(part: &DataParameter<'_>) -> Result<CounterInput> {
     match part.kind {
-        CK_SP800_108_ITERATION_VARIABLE => Ok(CounterInput::Counter(width(part.value)?)),
+        CK_SP800_108_ITERATION_VARIABLE => Ok(CounterInput::Counter(parse_width(part.value)?)),
         CK_SP800_108_DKM_LENGTH => length_field(part.value),
         CK_SP800_108_BYTE_ARRAY => Ok(CounterInput::Bytes(part.value.to_vec())),
         _ => Err(invalid("pDataParams has an entry of unknown type")),
@@ -183,7 +198,7 @@ fn legacy_input(parts: &[DataParameter<'_>]) -> Result<Vec<CounterInput>> {
         return Err(invalid("pDataParams must include a counter"));
     };
 
-    let counter = CounterInput::Counter(width(counter_format)?);
+    let counter = CounterInput::Counter(parse_width(counter_format)?);
     let mut input = vec![counter, CounterInput::Bytes(fixed_input(parts)?)];
     if let Some(length_format) = find_part(parts, vendor::LENGTH_FORMAT) {
         input.push(length_field(length_format)?);
@@ -213,7 +228,7 @@ fn find_part<'a>(parts: &[DataParameter<'a>], kind: CK_ULONG) -> Option<&'a [u8]
 fn length_field(value: &[u8]) -> Result<CounterInput> {
     match parameter::split_number(value) {
         Some((CK_SP800_108_DKM_LENGTH_SUM_OF_KEYS, format)) => {
-            Ok(CounterInput::Length(width(format)?))
+            Ok(CounterInput::Length(parse_width(format)?))
         }
         _ => Err(invalid("dkmLengthMethod must be 1 (sum of keys)")),
     }
@@ -224,7 +239,7 @@ fn length_field(value: &[u8]) -> Result<CounterInput> {
 /// The format is either just a width in bits, or a PKCS#11 structure such as
 /// `CK_SP800_108_COUNTER_FORMAT`. There the width follows `bLittleEndian`, a one-byte flag that is
 /// padded to a `CK_ULONG` and must be false.
-fn width(format: &[u8]) -> Result<usize> {
+fn parse_width(format: &[u8]) -> Result<usize> {
     let bits = if let Some([bits]) = parameter::numbers(format) {
         bits
     } else if let Some([little_endian, bits]) = parameter::numbers(format) {

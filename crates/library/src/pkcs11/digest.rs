@@ -5,10 +5,10 @@ use kmu_hsm::crypto::signature::{Hash, Hasher};
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::Class;
 
-use super::call::{Call, check_order};
+use super::call::{Call, check_not_multi_part};
 use super::error::{Error, Result};
 use super::parameter::RequestedMechanism;
-use super::secret_values::revealed;
+use super::secret_values::unless_withheld;
 
 /// An active digest operation.
 pub struct DigestOperation {
@@ -33,14 +33,14 @@ impl DigestOperation {
 
     /// Adds a secret key's value to the digest. This implements `C_DigestKey`, which is supported
     /// only in standard mode (`KMU_PKCS11=standard`).
-    pub fn add_key(&mut self, call: Call<'_>, key: CK_OBJECT_HANDLE) -> Result<()> {
-        let handle = call.object(key)?;
+    pub fn add_key(&mut self, call: Call<'_>, object: CK_OBJECT_HANDLE) -> Result<()> {
+        let handle = call.object(object)?;
         let value = call.send(Operation::Use, |request| {
             let key = request.describe_key(handle).into_result()?;
             if key.class != Class::Secret {
                 return Err(Error::CKR_KEY_INDIGESTIBLE);
             }
-            revealed(request.read_value(handle))?.ok_or(Error::CKR_KEY_INDIGESTIBLE)
+            unless_withheld(request.read_value(handle))?.ok_or(Error::CKR_KEY_INDIGESTIBLE)
         })?;
         self.update(&value);
         Ok(())
@@ -53,7 +53,7 @@ impl DigestOperation {
 
     /// Like `length`, for `C_Digest`. Fails if data has already been added with `update`.
     pub fn single_part_length(&self) -> Result<usize> {
-        check_order(self.has_parts)?;
+        check_not_multi_part(self.has_parts)?;
         Ok(self.length())
     }
 

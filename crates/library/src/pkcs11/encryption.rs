@@ -10,7 +10,7 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use zeroize::Zeroizing;
 
-use super::call::{Call, check_order, running};
+use super::call::{Call, check_not_multi_part, running};
 use super::cipher_schemes::cipher_scheme;
 use super::context_login::ContextLogin;
 use super::error::{Error, Result};
@@ -78,7 +78,7 @@ pub struct CipherOperation {
     /// The maximum input per call, in bytes.
     limit: usize,
     /// The length of an RSA key's modulus, in bytes.
-    modulus: usize,
+    modulus_length: usize,
     pub context_login: ContextLogin,
 }
 
@@ -87,7 +87,7 @@ impl CipherOperation {
     pub fn begin(
         call: Call<'_>,
         mechanism: &RequestedMechanism<'_>,
-        key: CK_OBJECT_HANDLE,
+        object: CK_OBJECT_HANDLE,
         direction: Direction,
     ) -> Result<(Self, Option<Vec<u8>>)> {
         let ability = match direction {
@@ -95,16 +95,10 @@ impl CipherOperation {
             Direction::Decrypt => Attribute::Decrypt,
         };
         key_check::check_login(call.token)?;
-        let handle = call.object(key)?;
+        let handle = call.object(object)?;
 
         let row = call.token.rules.mechanism(mechanism, ability)?;
         let scheme = cipher_scheme(call.token, mechanism, row, direction)?;
-        let generated_iv = match &scheme {
-            CipherScheme::Gcm { vector: iv, .. } if call.token.rules.generates_iv(direction) => {
-                Some(iv.clone())
-            }
-            _ => None,
-        };
 
         let operation = call.send(Operation::Read, |request| {
             let usage = KeyUsage { mechanism: row, ability };
@@ -125,10 +119,17 @@ impl CipherOperation {
                 pending: None,
                 has_parts: false,
                 limit: if call.token.rules.limits_data { row.limit } else { MAX_DATA },
-                modulus: key.modulus.len(),
+                modulus_length: key.modulus.len(),
                 context_login: ContextLogin::new(call.token.rules, &key, ability),
             })
         })?;
+
+        let generated_iv = match scheme {
+            CipherScheme::Gcm { vector: iv, .. } if call.token.rules.generates_iv(direction) => {
+                Some(iv)
+            }
+            _ => None,
+        };
         Ok((operation, generated_iv))
     }
 
@@ -137,12 +138,20 @@ impl CipherOperation {
         if let Some(pending) = &self.pending {
             return pending.output.len();
         }
-        let Some(cipher) = &self.cipher else { return self.modulus };
-        cipher.most(data.bytes().len(), data.is_last()).unwrap_or(self.modulus)
+        let Some(cipher) = &self.cipher else { return self.modulus_length };
+        cipher.most(data.bytes().len(), data.is_last()).unwrap_or(self.modulus_length)
+    }
+
+    /// Whether a buffer smaller than [`Self::max_output`] can be rejected up front.
+    fn needs_full_buffer(&self, data: Chunk<'_>) -> bool {
+        // At the end of a decryption, that size is only an upper bound, so a smaller buffer may do.
+        let is_length_known = self.direction == Direction::Encrypt || !data.is_last();
+        is_length_known && self.pending.is_none()
     }
 
     /// Checks that a call repeats the one whose output is pending.
     fn check_retry(&self, call: Call<'_>, pending: &PendingOutput, data: Chunk<'_>) -> Result<()> {
+        // Only a call that ends the operation can leave output pending.
         if !data.is_last() || pending.input_hash != data.hash() {
             let reason = "repeat the call that needed a larger buffer, with the same data";
             return Err(Error::new(CKR_OPERATION_ACTIVE, reason));
@@ -174,6 +183,8 @@ impl CipherOperation {
 
     /// Converts the HSM's rejection of the input to a PKCS#11 error.
     fn error_from(&self, status: Status) -> Error {
+        // The HSM reports data that the cipher can't process as `UNWRAP_FAILED`, even if no key is
+        // being unwrapped.
         if status.code != ReturnCode::UNWRAP_FAILED {
             return Error::from(status).for_invalid_value(self.wrong_length_code());
         }
@@ -197,47 +208,58 @@ impl CipherOperation {
 }
 
 /// Encrypts or decrypts data. If `capacity` is `None`, only returns the required buffer size.
+/// Clears `operation` once its last output has been returned.
 pub fn run(
     call: Call<'_>,
     operation: &mut Option<CipherOperation>,
     data: Chunk<'_>,
     capacity: Option<usize>,
 ) -> Result<BufferOutput> {
-    let running = running(operation)?;
-    let direction = running.direction;
-    check_order(running.has_parts && matches!(data, Chunk::All(_)))?;
+    let active = running(operation)?;
 
-    let max_output = running.max_output(data);
+    if matches!(data, Chunk::All(_)) {
+        check_not_multi_part(active.has_parts)?;
+    }
+
+    let max_output = active.max_output(data);
     let Some(capacity) = capacity else {
         return Ok(BufferOutput::RequiredLength(max_output.max(min_buffer(call, data))));
     };
-    // At the end of a decryption, `max_output` is only an upper bound, so a smaller buffer may do.
-    let is_length_known = direction == Direction::Encrypt || !data.is_last();
-    if is_length_known && capacity < max_output && running.pending.is_none() {
+    if capacity < max_output && active.needs_full_buffer(data) {
         return Ok(BufferOutput::RequiredLength(max_output));
     }
 
-    let mut output = match running.pending.take() {
-        Some(pending) => {
-            running.check_retry(call, &pending, data)?;
-            pending.output
-        }
-        None => process_chunk(call, running, data)?,
-    };
+    let mut output = next_output(call, active, data)?;
     if output.len() > capacity {
+        // Keep the output until the program retries with a larger buffer.
         let needed = output.len();
-        running.pending = Some(PendingOutput { output, input_hash: data.hash() });
+        active.pending = Some(PendingOutput { output, input_hash: data.hash() });
         return Ok(BufferOutput::RequiredLength(needed));
     }
 
-    match data {
-        Chunk::Part(_) => running.has_parts = true,
-        Chunk::All(_) | Chunk::End => *operation = None,
-    }
-    Ok(match direction {
+    let result = match active.direction {
+        // Ciphertext needn't be wiped, so move it out of its `Zeroizing` wrapper.
         Direction::Encrypt => BufferOutput::Data(std::mem::take(&mut output)),
         Direction::Decrypt => BufferOutput::Secret(output),
-    })
+    };
+    match data {
+        Chunk::Part(_) => active.has_parts = true,
+        Chunk::All(_) | Chunk::End => *operation = None,
+    }
+    Ok(result)
+}
+
+/// Returns the output that didn't fit the previous call's buffer, or else processes `data`.
+fn next_output(
+    call: Call<'_>,
+    operation: &mut CipherOperation,
+    data: Chunk<'_>,
+) -> Result<Zeroizing<Vec<u8>>> {
+    let Some(pending) = operation.pending.take() else {
+        return process_chunk(call, operation, data);
+    };
+    operation.check_retry(call, &pending, data)?;
+    Ok(pending.output)
 }
 
 /// The smallest buffer size to ask for.
@@ -256,13 +278,14 @@ fn min_buffer(call: Call<'_>, data: Chunk<'_>) -> usize {
 /// chunk, e.g. that it isn't too long.
 fn process_chunk(
     call: Call<'_>,
-    running: &mut CipherOperation,
+    operation: &mut CipherOperation,
     data: Chunk<'_>,
 ) -> Result<Zeroizing<Vec<u8>>> {
-    running.context_login.check()?;
-    running.check_length(data)?;
+    operation.context_login.check()?;
+    operation.check_length(data)?;
 
-    let mut cipher = running.cipher.take().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)?;
+    // Take the cipher, because the last chunk consumes it. It is put back after any other chunk.
+    let mut cipher = operation.cipher.take().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)?;
     if matches!(data, Chunk::Part(_)) && !cipher.takes_parts() {
         let reason = format!(
             "this mechanism is single-part only: call {} for each piece of data",
@@ -275,12 +298,12 @@ fn process_chunk(
         let answer = match data {
             Chunk::Part(part) => {
                 let answer = request.encrypt_part(&mut cipher, part);
-                running.cipher = Some(cipher);
+                operation.cipher = Some(cipher);
                 answer
             }
             Chunk::All(_) | Chunk::End => request.end_encryption(cipher, data.bytes()),
         };
-        answer.into_result().map_err(|status| running.error_from(status))
+        answer.into_result().map_err(|status| operation.error_from(status))
     })
 }
 

@@ -153,14 +153,15 @@ impl From<kmu_client::Error> for Error {
 
 impl From<Status> for Error {
     fn from(status: Status) -> Self {
-        let injected = cryptoki::code_of(status.code);
+        // An injected fault can specify a PKCS#11 code, which is then encoded in the HSM's code.
+        let injected_code = cryptoki::code_of(status.code);
         if status.reason() == Some(Reason::SessionLost) {
             return Self::injected(
-                injected.map_or(CKR_SESSION_HANDLE_INVALID, CK_RV::from),
+                injected_code.map_or(CKR_SESSION_HANDLE_INVALID, CK_RV::from),
                 "an injected fault closed all sessions and invalidated their login and handles",
             );
         }
-        if let Some(code) = injected {
+        if let Some(code) = injected_code {
             return Self::injected(code.into(), "injected fault");
         }
 

@@ -61,9 +61,9 @@ pub fn check_change(key: &Key, entry: &TemplateAttribute<'_>) -> Result<()> {
     let lifts_restriction = match entry.attribute {
         CKA_COPYABLE => !is_copyable(key) && entry.boolean()?,
         CKA_ALWAYS_AUTHENTICATE => needs_pin(key) && !entry.boolean()?,
-        // An empty list allows every mechanism.
+        // An empty list allows every mechanism, so it lifts any list that the key has.
         CKA_ALLOWED_MECHANISMS if entry.value.is_empty() => get(key, entry.attribute).is_some(),
-        CKA_ALLOWED_MECHANISMS => !mechanisms(entry.value).all(|number| allows(key, number)),
+        CKA_ALLOWED_MECHANISMS => mechanisms(entry.value).any(|mechanism| !allows(key, mechanism)),
         _ => false,
     };
 

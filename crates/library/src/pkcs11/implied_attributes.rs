@@ -38,10 +38,11 @@ pub fn check_import(template: &[TemplateAttribute<'_>], material: &KeyMaterial) 
         check(CKA_VALUE_LEN, value.len() == length as usize)?;
     }
 
-    check_public_key(template, |public| match material {
-        KeyMaterial::Public(key) => key.der == public.der,
+    // If the template has `CKA_PUBLIC_KEY_INFO`, it must be the material's public key.
+    check_public_key(template, |declared_key| match material {
+        KeyMaterial::Public(key) => key.der == declared_key.der,
         KeyMaterial::Private(der) => {
-            PrivateKey::from_der(der).is_ok_and(|key| key.public.der == public.der)
+            PrivateKey::from_der(der).is_ok_and(|key| key.public.der == declared_key.der)
         }
         _ => false,
     })

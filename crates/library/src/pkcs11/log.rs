@@ -20,7 +20,9 @@ const CREATING: [&str; 6] = [
 /// by itself, so of those, only creations and logins are noted.
 pub fn note_failure(function: &str, code: CK_RV, reason: &str) {
     let is_wrong_pin = matches!(code, CKR_PIN_INCORRECT | CKR_PIN_INVALID | CKR_PIN_LEN_RANGE);
-    if !journal::is_in_call() && (is_wrong_pin || CREATING.contains(&function)) {
+    // If the journal has no events for this call, the library refused it without asking the HSM.
+    let is_refused_by_library = !journal::is_in_call();
+    if is_refused_by_library && (is_wrong_pin || CREATING.contains(&function)) {
         journal::note(|| Event::Refused(function.to_owned()));
     }
 

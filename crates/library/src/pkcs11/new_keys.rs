@@ -7,7 +7,7 @@ use kmu_hsm::crypto::ml_dsa::PARAMETER_SETS;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::{Class, KeyType};
 use kmu_hsm::names::Handle;
-use kmu_hsm::{KeyMaterial, PairKind, StoredCertificate};
+use kmu_hsm::{KeyMaterial, PairKind};
 
 use super::attribute_names;
 use super::attribute_tables::Access;
@@ -54,31 +54,32 @@ fn check_generator(
 /// Implements `C_GenerateKey`.
 pub fn generate(
     call: Call<'_>,
-    keys: &mut Vec<Handle>,
+    session_keys: &mut Vec<Handle>,
     mechanism: &RequestedMechanism<'_>,
     template: &[TemplateAttribute<'_>],
 ) -> Result<CK_OBJECT_HANDLE> {
     check_generator(call.token.rules, mechanism, template)?;
-    let supported = match call.token.rules.row(mechanism.row) {
+    let supported_keys = match call.token.rules.row(mechanism.row) {
         Some(row) if row.info.flags & CKF_GENERATE != 0 => row.keys,
         _ => return Err(cannot_generate("secret keys")),
     };
-    let kind = supported.private;
+    // For a symmetric mechanism, `private` is the kind of its secret key.
+    let kind = supported_keys.private;
     let (_, key_type) = kind.class_and_type();
 
-    let key = template::read(call.token.rules, Access::Generate, kind, template)?;
-    call.check_new(&key)?;
+    let new_key = template::read(call.token.rules, Access::Generate, kind, template)?;
+    call.check_new(&new_key)?;
 
     if kind == KeyKind::Generic {
-        check_generic_length(supported, template)?;
+        check_generic_length(supported_keys, template)?;
     }
-    let requested_length = length(call.token, template, key_type)?;
+    let requested_length = secret_length(call.token, template, key_type)?;
     let length = call.token.client.generated_length(key_type, requested_length)?;
 
     let handle = call.update(Operation::Create, |request| {
-        Ok(request.generate_key(key_type, length, &key).into_result()?)
+        Ok(request.generate_key(key_type, length, &new_key).into_result()?)
     })?;
-    Ok(call.register_new_key(keys, handle, key.token))
+    Ok(call.register_new_key(session_keys, handle, new_key.token))
 }
 
 fn check_generic_length(keys: MechanismKeys, template: &[TemplateAttribute<'_>]) -> Result<()> {
@@ -94,52 +95,53 @@ fn check_generic_length(keys: MechanismKeys, template: &[TemplateAttribute<'_>])
 /// Implements `C_GenerateKeyPair`.
 pub fn generate_pair(
     call: Call<'_>,
-    keys: &mut Vec<Handle>,
+    session_keys: &mut Vec<Handle>,
     mechanism: &RequestedMechanism<'_>,
-    public: &[TemplateAttribute<'_>],
-    private: &[TemplateAttribute<'_>],
+    public_template: &[TemplateAttribute<'_>],
+    private_template: &[TemplateAttribute<'_>],
 ) -> Result<PairHandles> {
-    check_generator(call.token.rules, mechanism, public)?;
-    check_generator(call.token.rules, mechanism, private)?;
+    check_generator(call.token.rules, mechanism, public_template)?;
+    check_generator(call.token.rules, mechanism, private_template)?;
     let kinds = match mechanism.row {
         Some(row) if row.info.flags & CKF_GENERATE_KEY_PAIR != 0 => row.keys,
         _ => return Err(cannot_generate("key pairs")),
     };
 
-    let public_key = template::read(call.token.rules, Access::Generate, kinds.public, public)?;
+    let public_key =
+        template::read(call.token.rules, Access::Generate, kinds.public, public_template)?;
     let mut private_key =
-        template::read(call.token.rules, Access::Generate, kinds.private, private)?;
-    implied_attributes::check_generation(public)?;
-    implied_attributes::check_generation(private)?;
+        template::read(call.token.rules, Access::Generate, kinds.private, private_template)?;
+    implied_attributes::check_generation(public_template)?;
+    implied_attributes::check_generation(private_template)?;
     call.check_new(&public_key)?;
     call.check_new(&private_key)?;
 
-    let kind = if kinds.private.is_edwards() {
+    let algorithm = if kinds.private.is_edwards() {
         call.token.client.check_curve(&ED25519)?;
         // The curve is specified in the public key's template.
-        edwards::set_standard_form(&mut private_key, public)?;
+        edwards::set_standard_form(&mut private_key, public_template)?;
         PairKind::Ec(&ED25519)
     } else {
-        pair_kind(call.token, public)?
+        pair_kind(call.token, public_template)?
     };
 
     let pair = call.update(Operation::Create, |request| {
-        Ok(request.generate_key_pair(kind, &public_key, &private_key).into_result()?)
+        Ok(request.generate_key_pair(algorithm, &public_key, &private_key).into_result()?)
     })?;
     Ok(PairHandles {
-        public: call.register_new_key(keys, pair.public, public_key.token),
-        private: call.register_new_key(keys, pair.private, private_key.token),
+        public: call.register_new_key(session_keys, pair.public, public_key.token),
+        private: call.register_new_key(session_keys, pair.private, private_key.token),
     })
 }
 
 /// Implements `C_CreateObject`: imports a key, or stores a certificate or data object.
 pub fn create(
     call: Call<'_>,
-    keys: &mut Vec<Handle>,
+    session_keys: &mut Vec<Handle>,
     template: &[TemplateAttribute<'_>],
 ) -> Result<CK_OBJECT_HANDLE> {
     if let Some(class) = template::find(template, CKA_CLASS)
-        && certificates::is_class(call.token.rules, class)
+        && certificates::handles_class(call.token.rules, class)
     {
         return stored_objects::create(call, template);
     }
@@ -153,7 +155,7 @@ pub fn create(
     let handle = call.update(Operation::Create, |request| {
         Ok(request.create_object(material, &key).into_result()?)
     })?;
-    Ok(call.register_new_key(keys, handle, key.token))
+    Ok(call.register_new_key(session_keys, handle, key.token))
 }
 
 /// Builds a key from the components in a `C_CreateObject` template.
@@ -178,9 +180,13 @@ fn key_material(
 }
 
 /// Implements `C_DestroyObject` for keys, certificates and data objects.
-pub fn destroy(call: Call<'_>, keys: &mut Vec<Handle>, object: CK_OBJECT_HANDLE) -> Result<()> {
+pub fn destroy(
+    call: Call<'_>,
+    session_keys: &mut Vec<Handle>,
+    object: CK_OBJECT_HANDLE,
+) -> Result<()> {
     let handle = call.object(object)?;
-    if StoredCertificate::has(handle) {
+    if certificates::is_stored_object(handle) {
         return stored_objects::destroy(call, handle);
     }
 
@@ -190,7 +196,7 @@ pub fn destroy(call: Call<'_>, keys: &mut Vec<Handle>, object: CK_OBJECT_HANDLE)
         Ok(request.delete_key(handle).into_result()?)
     })?;
 
-    keys.retain(|key| *key != handle);
+    session_keys.retain(|key| *key != handle);
     lock(&call.token.objects).forget(handle);
     Ok(())
 }
@@ -198,14 +204,14 @@ pub fn destroy(call: Call<'_>, keys: &mut Vec<Handle>, object: CK_OBJECT_HANDLE)
 /// Implements `C_CopyObject` for keys, certificates and data objects.
 pub fn copy(
     call: Call<'_>,
-    keys: &mut Vec<Handle>,
+    session_keys: &mut Vec<Handle>,
     object: CK_OBJECT_HANDLE,
     template: &[TemplateAttribute<'_>],
 ) -> Result<CK_OBJECT_HANDLE> {
     // Don't report an invalid handle yet: `CKR_FUNCTION_NOT_SUPPORTED` from `check_edits` takes
     // precedence.
     if let Ok(handle) = call.object(object)
-        && StoredCertificate::has(handle)
+        && certificates::is_stored_object(handle)
     {
         return stored_objects::copy(call, handle, template);
     }
@@ -219,7 +225,7 @@ pub fn copy(
         let copy = request.copy_key(original, &attributes).into_result()?;
         Ok((copy, attributes.token))
     })?;
-    Ok(call.register_new_key(keys, copy, is_token))
+    Ok(call.register_new_key(session_keys, copy, is_token))
 }
 
 /// Reads a new key pair's algorithm and size from its public key template.
@@ -231,6 +237,7 @@ fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Result<PairKind
         return Ok(PairKind::Ec(token.client.curve(curve.value)?));
     }
 
+    // Without a parameter set or a curve, it is an RSA pair.
     let bits = template::find(public, CKA_MODULUS_BITS).ok_or(Error::CKR_TEMPLATE_INCOMPLETE)?;
     let modulus_bits = u32::try_from(bits.number()?).unwrap_or(u32::MAX);
     let exponent = template::find(public, CKA_PUBLIC_EXPONENT);
@@ -290,6 +297,7 @@ pub fn kind_of(rules: &Rules, template: &[TemplateAttribute<'_>]) -> Result<KeyK
     let class = required_number(rules, template, CKA_CLASS)?;
 
     let kind = if rules.is_standard && key_type == CKK_EC_EDWARDS {
+        // Look up the EC kind for this class, and convert it to its Edwards counterpart.
         kind_from_numbers(class, CKK_EC).map(KeyKind::edwards)
     } else {
         kind_from_numbers(class, key_type)
@@ -318,7 +326,11 @@ fn required_number(
 }
 
 /// The length of a new secret key, in bytes.
-pub fn length(token: &Token, template: &[TemplateAttribute<'_>], key_type: KeyType) -> Result<u32> {
+pub fn secret_length(
+    token: &Token,
+    template: &[TemplateAttribute<'_>],
+    key_type: KeyType,
+) -> Result<u32> {
     let requested = implied_attributes::value_length(template)?;
     let length = token.client.secret_length(key_type, requested.unwrap_or(0))?;
     // A Triple DES key gets a fixed length whatever the template requested, so check that

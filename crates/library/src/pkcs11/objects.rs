@@ -41,7 +41,7 @@ impl ObjectHandles {
 
     /// Converts the HSM's own handle to the PKCS#11 object handle that the program sees. Assigns a
     /// new object handle if the object doesn't have one yet.
-    pub fn number(&mut self, handle: Handle) -> CK_OBJECT_HANDLE {
+    pub fn object_handle(&mut self, handle: Handle) -> CK_OBJECT_HANDLE {
         if self.uses_hsm_handles {
             return handle.0 as CK_OBJECT_HANDLE;
         }
@@ -117,6 +117,7 @@ pub fn read(
     let is_sensitive = key.booleans.has(Attribute::Sensitive);
     match rules.symbol(Access::Read, kind, attribute) {
         symbol::READABLE => Ok(readable_value(rules, key, kind, attribute)),
+        // `Secret` tells the caller to export the value from the HSM.
         symbol::READABLE_UNLESS_SENSITIVE if !is_sensitive => Ok(AttributeData::Secret),
         symbol::READABLE_UNLESS_SENSITIVE | symbol::SENSITIVE => Err(CKR_ATTRIBUTE_SENSITIVE),
         _ => Err(CKR_ATTRIBUTE_TYPE_INVALID),
@@ -135,16 +136,17 @@ fn readable_value(
         // value. That value can be false for a public key from a tool that doesn't support the
         // attribute.
         CKA_PRIVATE if rules.forces_private => AttributeData::from_bool(true),
-        CKA_WRAP_TEMPLATE => template(key, Attribute::WrapTemplate),
-        CKA_UNWRAP_TEMPLATE => template(key, Attribute::UnwrapTemplate),
+        CKA_WRAP_TEMPLATE => nested_template(key, Attribute::WrapTemplate),
+        CKA_UNWRAP_TEMPLATE => nested_template(key, Attribute::UnwrapTemplate),
+        // Attributes that are stored separately are visible only in standard mode.
         _ => match extra_attributes::get(key, attribute) {
             Some(stored) if rules.is_standard => AttributeData::Known(stored.to_vec()),
-            _ => AttributeData::Known(bytes(key, kind, attribute)),
+            _ => AttributeData::Known(encode_attribute(key, kind, attribute)),
         },
     }
 }
 
-fn template(key: &Key, which: Attribute) -> AttributeData {
+fn nested_template(key: &Key, which: Attribute) -> AttributeData {
     let number = |(attribute, value)| Some((boolean_type(attribute)?, value));
     AttributeData::Template(key.template(which).attributes().filter_map(number).collect())
 }
@@ -152,8 +154,8 @@ fn template(key: &Key, which: Attribute) -> AttributeData {
 /// Encodes an attribute's value from the fields of `Key`, such as `label` for `CKA_LABEL`. For an
 /// attribute that is stored separately, such as `CKA_COPYABLE` (see `extra_attributes`), returns
 /// its default value.
-fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
-    let number = |number: u32| CK_ULONG::from(number).to_ne_bytes().to_vec();
+fn encode_attribute(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
+    let number = |value: u32| CK_ULONG::from(value).to_ne_bytes().to_vec();
     let boolean = |value: bool| vec![CK_BBOOL::from(value)];
 
     match attribute {
@@ -168,7 +170,7 @@ fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
         CKA_KEY_GEN_MECHANISM => generator(key, kind).to_ne_bytes().to_vec(),
         CKA_SIGN_RECOVER => boolean(key.booleans.has(Attribute::Sign)),
         CKA_VERIFY_RECOVER => boolean(key.booleans.has(Attribute::Verify)),
-        // An ML-DSA public key's value is stored in `modulus`.
+        // `modulus` also holds an ML-DSA public key's value, and an EC key's point.
         CKA_MODULUS | CKA_VALUE => key.modulus.clone(),
         CKA_MODULUS_BITS => number(key.modulus_bits),
         CKA_PUBLIC_EXPONENT => key.public_exponent.clone(),

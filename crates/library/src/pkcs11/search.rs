@@ -40,7 +40,7 @@ pub fn find(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<Vec<CK
     }
 
     let wants_certificates = match template::find(&template, CKA_CLASS) {
-        Some(class) => certificates::is_class(token.rules, class),
+        Some(class) => certificates::handles_class(token.rules, class),
         None => true,
     };
     if token.stores_certificates && wants_certificates {
@@ -51,7 +51,7 @@ pub fn find(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<Vec<CK
     }
 
     let mut objects = lock(&token.objects);
-    Ok(handles.into_iter().rev().map(|handle| objects.number(handle)).collect())
+    Ok(handles.into_iter().rev().map(|handle| objects.object_handle(handle)).collect())
 }
 
 /// Removes and returns up to `max_count` results.
@@ -75,28 +75,21 @@ fn find_keys(
     request: &mut Admitted<'_>,
     template: &[TemplateAttribute<'_>],
 ) -> Result<Vec<Handle>> {
-    let Some((filter, remaining)) = split_template(rules, template)? else { return Ok(Vec::new()) };
+    let Some((filter, entries_to_compare)) = split_template(rules, template)? else {
+        return Ok(Vec::new());
+    };
 
     // Exclude unsupported key types, because programs stop iterating when they reach an object
     // whose attributes they can't read.
     let candidates = request.find_other_keys(&filter, &HIDDEN_KEY_TYPES).into_result()?;
-    if remaining.is_empty() {
+    if entries_to_compare.is_empty() {
         return Ok(candidates);
     }
 
     let mut matches = Vec::new();
     for handle in candidates {
-        let key = match request.describe_key(handle).into_result() {
-            // The key was deleted or unshared during the search.
-            Err(status) if status.code == ReturnCode::INVALID_HANDLE => continue,
-            // One damaged key must not hide the others.
-            Err(status) if status.code == ReturnCode::RECORD_DAMAGED => {
-                FRONTEND.log.warn(&format!("the search skipped key {handle}, which is damaged"));
-                continue;
-            }
-            key => key?,
-        };
-        match has_all(rules, request, &key, &remaining) {
+        let Some(key) = describe_candidate(request, handle)? else { continue };
+        match has_all(rules, request, &key, &entries_to_compare) {
             Ok(true) => matches.push(handle),
             Ok(false) => {}
             // The key was deleted before its value could be compared.
@@ -107,6 +100,21 @@ fn find_keys(
     Ok(matches)
 }
 
+/// Fetches a key that the search found, or returns `None` if the search must skip it.
+fn describe_candidate(request: &Admitted<'_>, handle: Handle) -> Result<Option<Key>> {
+    match request.describe_key(handle).into_result() {
+        Ok(key) => Ok(Some(key)),
+        // The key was deleted or unshared during the search.
+        Err(status) if status.code == ReturnCode::INVALID_HANDLE => Ok(None),
+        // One damaged key must not hide the others.
+        Err(status) if status.code == ReturnCode::RECORD_DAMAGED => {
+            FRONTEND.log.warn(&format!("the search skipped key {handle}, which is damaged"));
+            Ok(None)
+        }
+        Err(status) => Err(status.into()),
+    }
+}
+
 /// Splits `template` into a filter for the cluster and the entries to compare with each key that it
 /// finds. Returns `None` if no key can match.
 fn split_template<'a, 'v>(
@@ -114,7 +122,7 @@ fn split_template<'a, 'v>(
     template: &'a [TemplateAttribute<'v>],
 ) -> Result<Option<(FindKey, Vec<&'a TemplateAttribute<'v>>)>> {
     let mut filter = FindKey::default();
-    let mut remaining = Vec::new();
+    let mut entries_to_compare = Vec::new();
     for (index, entry) in template.iter().enumerate() {
         if contradicts(entry, &template[..index]) {
             return Ok(None);
@@ -126,7 +134,7 @@ fn split_template<'a, 'v>(
             // finds both. Compare each result too.
             CKA_KEY_TYPE if rules.is_standard && is_ec_or_edwards(entry) => {
                 filter.key_type = Some(KeyType::Ec.number().into());
-                remaining.push(entry);
+                entries_to_compare.push(entry);
             }
             CKA_KEY_TYPE => filter.key_type = Some(stored_key_type(entry)),
             // An empty value is neither true nor false, so it matches no key.
@@ -147,23 +155,33 @@ fn split_template<'a, 'v>(
             // that don't have the attribute in PKCS#11, so compare each result too.
             CKA_MODULUS => {
                 filter.modulus = Some(entry.value.to_vec());
-                remaining.push(entry);
+                entries_to_compare.push(entry);
             }
             CKA_CHECK_VALUE => {
                 filter.check_value = Some(entry.value.to_vec());
-                remaining.push(entry);
+                entries_to_compare.push(entry);
             }
             CKA_EC_POINT => {
                 // The cluster stores the point as the modulus, without the OCTET STRING header.
-                if let [0x04, 0x81, _, point @ ..] | [0x04, _, point @ ..] = entry.value {
+                if let Some(point) = strip_octet_string_header(entry.value) {
                     filter.modulus = Some(point.to_vec());
                 }
-                remaining.push(entry);
+                entries_to_compare.push(entry);
             }
-            _ => remaining.push(entry),
+            _ => entries_to_compare.push(entry),
         }
     }
-    Ok(Some((filter, remaining)))
+    Ok(Some((filter, entries_to_compare)))
+}
+
+/// Returns the contents of a DER OCTET STRING of up to 255 bytes, without checking its length.
+fn strip_octet_string_header(der: &[u8]) -> Option<&[u8]> {
+    const TAG: u8 = 0x04;
+    const LENGTH_IN_NEXT_BYTE: u8 = 0x81;
+    match der {
+        [TAG, LENGTH_IN_NEXT_BYTE, _, contents @ ..] | [TAG, _, contents @ ..] => Some(contents),
+        _ => None,
+    }
 }
 
 /// Whether an earlier entry gives the same attribute a different value.

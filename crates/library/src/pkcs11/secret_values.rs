@@ -33,8 +33,11 @@ impl<'k> SecretValues<'k> {
         capacity: CK_ULONG,
     ) -> Result<Option<Vec<u8>>> {
         let Some(length) = self.length(request, attribute)? else { return Ok(None) };
-        if self.key.can_leave_in_clear() && capacity < length as CK_ULONG {
-            // The caller reports only the length, so avoid the export.
+
+        // If the value doesn't fit, the caller reports only its length, so zeros can stand in for
+        // it. A key that can't leave the HSM gets no such shortcut: the HSM must refuse the export.
+        let is_too_long = capacity < length as CK_ULONG;
+        if is_too_long && self.key.can_leave_in_clear() {
             return Ok(Some(vec![0; length]));
         }
         Ok(self.export(request, attribute)?.map(Vec::from))
@@ -49,8 +52,8 @@ impl<'k> SecretValues<'k> {
         attribute: CK_ATTRIBUTE_TYPE,
         value: &[u8],
     ) -> Result<bool> {
-        let quorum = self.key.m_value.max(self.key.m_value_for(Service::ManageKey));
-        if quorum > 1 || !self.key.can_leave_in_clear() {
+        let needs_quorum = self.key.m_value > 1 || self.key.m_value_for(Service::ManageKey) > 1;
+        if needs_quorum || !self.key.can_leave_in_clear() {
             return Ok(false);
         }
 
@@ -71,7 +74,8 @@ impl<'k> SecretValues<'k> {
             return Ok(Some(self.key.value_length as usize));
         }
 
-        let Some(lengths) = revealed(request.number_lengths(self.key.handle))? else {
+        // A private key has a length for each of its components, such as an RSA prime.
+        let Some(lengths) = unless_withheld(request.number_lengths(self.key.handle))? else {
             return Ok(None);
         };
         Ok(find(&lengths, attribute).copied())
@@ -95,9 +99,9 @@ impl<'k> SecretValues<'k> {
 
 fn export_values(request: &mut Admitted<'_>, key: &Key) -> Result<Option<ExportedValues>> {
     if key.class != Class::Secret {
-        return revealed(request.read_numbers(key.handle));
+        return unless_withheld(request.read_numbers(key.handle));
     }
-    let value = revealed(request.read_value(key.handle))?;
+    let value = unless_withheld(request.read_value(key.handle))?;
     Ok(value.map(|value| vec![(CKA_VALUE as u32, value)]))
 }
 
@@ -107,7 +111,7 @@ fn find<T>(entries: &[(u32, T)], attribute: CK_ATTRIBUTE_TYPE) -> Option<&T> {
 }
 
 /// Returns the exported value, or `None` if the HSM denied the export. Other failures are errors.
-pub fn revealed<T>(answer: Answer<T>) -> Result<Option<T>> {
+pub fn unless_withheld<T>(answer: Answer<T>) -> Result<Option<T>> {
     if is_withheld(answer.status.code) { Ok(None) } else { Ok(Some(answer.into_result()?)) }
 }
 
@@ -122,7 +126,7 @@ mod tests {
     fn storage_failure_is_not_mistaken_for_a_refusal_to_export_the_key() {
         let export = |code| {
             let status = Status { code, nodes: None, detail: None };
-            revealed(Answer::<()> { status, value: None })
+            unless_withheld(Answer::<()> { status, value: None })
         };
         assert!(matches!(export(ReturnCode::USE_NOT_PERMITTED), Ok(None)));
         assert!(export(ReturnCode::STORAGE_FAILURE).is_err());

@@ -13,7 +13,7 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::{MessageScheme, SignatureScheme};
 
 use super::azure;
-use super::call::{Call, check_order};
+use super::call::{Call, check_not_multi_part};
 use super::context_login::ContextLogin;
 use super::error::{Error, Result};
 use super::key_check::{self, KeyUsage};
@@ -38,11 +38,11 @@ pub struct SignOperation {
 }
 
 /// Returns the mechanism's signature scheme, and the hash function to apply first, if any.
-fn scheme(
+fn parse_scheme(
     mechanism: &RequestedMechanism<'_>,
-    how: SignMethod,
+    method: SignMethod,
 ) -> Result<(SignatureScheme, Option<Hash>)> {
-    match how {
+    match method {
         SignMethod::Pss(fixed_hash) => Ok((pss_scheme(mechanism, fixed_hash)?, fixed_hash)),
         SignMethod::Edwards => eddsa_scheme(mechanism),
         SignMethod::Message(scheme, hash) => {
@@ -81,14 +81,25 @@ fn pss_scheme(
     mechanism: &RequestedMechanism<'_>,
     fixed_hash: Option<Hash>,
 ) -> Result<SignatureScheme> {
-    let [function, mask, salt] = mechanism.numbers()?;
-    let hash = parameter::common_hash(function, mask)?;
+    let [hash_algorithm, mgf, salt_length] = mechanism.numbers()?;
+    let hash = parameter::common_hash(hash_algorithm, mgf)?;
     if fixed_hash.is_some_and(|fixed_hash| fixed_hash != hash) {
         return Err(invalid("hashAlg must match the mechanism's hash function"));
     }
 
-    let salt = usize::try_from(salt).map_err(|_| invalid("sLen is too large"))?;
-    Ok(SignatureScheme::Hash(HashScheme::Pss(hash, salt)))
+    let salt_length = usize::try_from(salt_length).map_err(|_| invalid("sLen is too large"))?;
+    Ok(SignatureScheme::Hash(HashScheme::Pss(hash, salt_length)))
+}
+
+/// Checks that the salt fits in a signature made with `key`, if the scheme is PSS.
+fn check_pss_salt(scheme: SignatureScheme, key: &Key) -> Result<()> {
+    if let SignatureScheme::Hash(HashScheme::Pss(hash, salt)) = scheme
+        && salt > hash.longest_salt(&key.modulus)
+    {
+        let reason = "sLen is too large for this key size";
+        return Err(Error::new(CKR_MECHANISM_PARAM_INVALID, reason));
+    }
+    Ok(())
 }
 
 impl SignOperation {
@@ -96,21 +107,23 @@ impl SignOperation {
     pub fn begin(
         call: Call<'_>,
         mechanism: &RequestedMechanism<'_>,
-        key: CK_OBJECT_HANDLE,
+        object: CK_OBJECT_HANDLE,
         ability: Attribute,
     ) -> Result<Self> {
         key_check::check_login(call.token)?;
-        let handle = call.object(key)?;
+        let handle = call.object(object)?;
 
         call.send(Operation::Read, |request| {
             let token = call.token;
             let row = token.rules.mechanism(mechanism, ability)?;
             let method = row.signs.ok_or(Error::CKR_MECHANISM_INVALID)?;
-            let (scheme, hash) = scheme(mechanism, method)?;
+            let (scheme, hash) = parse_scheme(mechanism, method)?;
 
             let usage = KeyUsage { mechanism: row, ability };
             let key = key_check::check_key(token, request, handle, usage)?;
             azure::check_signing_curve(token.rules, &key)?;
+
+            // FIPS mode rejects weak hash functions for ECDSA, but only when signing.
             let is_ecdsa = scheme == SignatureScheme::Hash(HashScheme::Ecdsa);
             if is_ecdsa
                 && ability == Attribute::Sign
@@ -118,21 +131,16 @@ impl SignOperation {
             {
                 token.client.check_hash(&key, hash.length())?;
             }
-            if let SignatureScheme::Hash(HashScheme::Pss(hash, salt)) = scheme
-                && salt > hash.longest_salt(&key.modulus)
-            {
-                let reason = "sLen is too large for this key size";
-                return Err(Error::new(CKR_MECHANISM_PARAM_INVALID, reason));
-            }
+            check_pss_salt(scheme, &key)?;
 
-            let signature_length = signature_length(scheme, &key);
+            let signature_length = signature_length_for(scheme, &key);
             let limit = if token.rules.limits_data { row.limit } else { MAX_DATA };
             Ok(Self {
                 key: handle,
                 scheme,
                 hasher: hash.map(|hash| (hash, hash.begin())),
                 data: Vec::new(),
-                input_lengths: input_lengths(scheme, signature_length, limit),
+                input_lengths: allowed_input_lengths(scheme, signature_length, limit),
                 has_parts: false,
                 signature_length,
                 context_login: ContextLogin::new(token.rules, &key, ability),
@@ -147,7 +155,7 @@ impl SignOperation {
 
     /// Like `length`, for `C_Sign`. Fails if data has already been added with `update`.
     pub fn single_part_length(&self) -> Result<usize> {
-        check_order(self.has_parts)?;
+        check_not_multi_part(self.has_parts)?;
         Ok(self.signature_length)
     }
 
@@ -195,11 +203,11 @@ impl SignOperation {
         }
     }
 
-    /// Computes the signature. A single-part call passes its input as `all`; otherwise the
+    /// Computes the signature. A single-part call passes its input as `message`; otherwise the
     /// signature covers the parts added so far.
-    pub fn sign(mut self, call: Call<'_>, all: Option<&[u8]>) -> Result<Vec<u8>> {
+    pub fn sign(mut self, call: Call<'_>, message: Option<&[u8]>) -> Result<Vec<u8>> {
         self.context_login.check()?;
-        if let Some(message) = all {
+        if let Some(message) = message {
             self.set_message(call, message)?;
         }
         let data = self.finish();
@@ -210,11 +218,16 @@ impl SignOperation {
         })
     }
 
-    /// Verifies a signature. A single-part call passes its input as `all`; otherwise the signature
-    /// must cover the parts added so far.
-    pub fn verify(mut self, call: Call<'_>, all: Option<&[u8]>, signature: &[u8]) -> Result<()> {
-        if let Some(message) = all {
-            check_order(self.has_parts)?;
+    /// Verifies a signature. A single-part call passes its input as `message`; otherwise the
+    /// signature must cover the parts added so far.
+    pub fn verify(
+        mut self,
+        call: Call<'_>,
+        message: Option<&[u8]>,
+        signature: &[u8],
+    ) -> Result<()> {
+        if let Some(message) = message {
+            check_not_multi_part(self.has_parts)?;
             self.set_message(call, message)?;
         }
         let data = self.finish();
@@ -233,31 +246,36 @@ impl SignOperation {
     }
 }
 
-/// The allowed input lengths for a scheme, in bytes. `signature` is the signature length, and
-/// `limit` is the maximum message length.
-fn input_lengths(scheme: SignatureScheme, signature: usize, limit: usize) -> RangeInclusive<usize> {
+/// The allowed input lengths for a scheme, in bytes.
+fn allowed_input_lengths(
+    scheme: SignatureScheme,
+    signature_length: usize,
+    max_message_length: usize,
+) -> RangeInclusive<usize> {
     match scheme {
         // PKCS #1 v1.5 pads with at least 11 bytes.
-        SignatureScheme::Hash(HashScheme::Pkcs1) => 0..=signature - 11,
+        SignatureScheme::Hash(HashScheme::Pkcs1) => 0..=signature_length - 11,
         SignatureScheme::Hash(HashScheme::Pss(hash, _)) => hash.length()..=hash.length(),
+        // The longest hash, SHA-512, has 64 bytes.
         SignatureScheme::Hash(HashScheme::Ecdsa | HashScheme::Ed25519ph) => 1..=64,
-        SignatureScheme::Block => 1..=signature,
+        SignatureScheme::Block => 1..=signature_length,
+        // ML-DSA's message representative μ always has 64 bytes.
         SignatureScheme::Message(MessageScheme::MlDsaMu) => 64..=64,
-        SignatureScheme::Message(_) | SignatureScheme::Mac(_) => 0..=limit,
+        SignatureScheme::Message(_) | SignatureScheme::Mac(_) => 0..=max_message_length,
     }
 }
 
 /// The length of a key's signatures, in bytes.
-fn signature_length(scheme: SignatureScheme, key: &Key) -> usize {
-    if let Some(set) = key.parameter_set() {
-        return set.signature_length();
+fn signature_length_for(scheme: SignatureScheme, key: &Key) -> usize {
+    if let Some(ml_dsa_parameters) = key.parameter_set() {
+        return ml_dsa_parameters.signature_length();
     }
     match scheme {
-        SignatureScheme::Mac(scheme) => scheme.length(),
+        SignatureScheme::Mac(mac) => mac.length(),
         _ if key.key_type == KeyType::Rsa => key.modulus.len(),
         _ => {
             let bits = curve_of(key).map_or(0, |curve| curve.key_bits);
-            // The signature is r followed by s.
+            // An EC signature is r followed by s.
             2 * usize::from(bits).div_ceil(8)
         }
     }

@@ -46,22 +46,22 @@ pub struct Slot {
     pub token: Token,
     sessions: Mutex<HashMap<CK_SESSION_HANDLE, SessionEntry>>,
     last_session: AtomicU64,
-    /// The number of times that an injected fault has closed all sessions.
-    losses: AtomicU64,
+    /// The client's count of session losses when this slot last cleaned up after one.
+    handled_losses: AtomicU64,
     /// A lock that keeps the login from changing during a call. Most calls in a session take the
     /// read lock. Login and logout take the write lock, before any other lock.
     login: RwLock<()>,
 }
 
 impl Slot {
-    /// Opens the slot with this index. Its session and object handles start above `last`.
-    pub fn new(index: CK_SLOT_ID, last: CK_ULONG, config: ClusterConfig) -> Result<Self> {
-        let token = Token::open(config, last)?;
+    /// Opens the slot with this index. Its session and object handles start above `last_handle`.
+    pub fn new(index: CK_SLOT_ID, last_handle: CK_ULONG, config: ClusterConfig) -> Result<Self> {
+        let token = Token::open(config, last_handle)?;
         Ok(Self {
             id: token.rules.first_slot + index,
             sessions: Mutex::default(),
-            last_session: AtomicU64::new(last),
-            losses: AtomicU64::new(0),
+            last_session: AtomicU64::new(last_handle),
+            handled_losses: AtomicU64::new(0),
             login: RwLock::default(),
             token,
         })
@@ -107,6 +107,7 @@ impl Slot {
         self.login.try_write().is_ok()
     }
 
+    /// Implements `C_OpenSession`.
     pub fn open_session(&self, flags: CK_FLAGS) -> Result<CK_SESSION_HANDLE> {
         if flags & CKF_SERIAL_SESSION == 0 {
             return Err(Error::CKR_SESSION_PARALLEL_NOT_SUPPORTED);
@@ -118,7 +119,7 @@ impl Slot {
         self.close_lost_sessions()?;
         request_result?;
 
-        let _login = self.hold_login();
+        let _login_guard = self.hold_login();
         if !is_writable && self.token.is_officer() {
             return Err(Error::CKR_SESSION_READ_WRITE_SO_EXISTS);
         }
@@ -128,10 +129,10 @@ impl Slot {
             return Err(Error { hsm_code, ..Error::CKR_SESSION_COUNT });
         }
 
-        let number = self.last_session.fetch_add(1, Ordering::Relaxed) + 1;
+        let handle = self.last_session.fetch_add(1, Ordering::Relaxed) + 1;
         let state = Arc::new(Mutex::new(Some(SessionState::default())));
-        sessions.insert(number, SessionEntry { is_writable, state });
-        Ok(number)
+        sessions.insert(handle, SessionEntry { is_writable, state });
+        Ok(handle)
     }
 
     pub fn close_session(&self, call: Call<'_>) -> Result<()> {
@@ -142,27 +143,26 @@ impl Slot {
         cleanup
     }
 
+    /// Implements `C_CloseAllSessions`, which also logs the user out.
     pub fn close_all_sessions(&self) -> Result<()> {
-        let closed = std::mem::take(&mut *lock(&self.sessions));
+        let sessions = std::mem::take(&mut *lock(&self.sessions));
 
         // End every session and the login before reporting any error.
-        let mut cleanup = Ok(());
-        for (number, session) in closed {
-            let result = self.end_session(number, &session.state);
-            if cleanup.is_ok() {
-                cleanup = result;
-            }
+        let mut session_results = Vec::new();
+        for (handle, session) in sessions {
+            session_results.push(self.end_session(handle, &session.state));
         }
-        let logout = self.end_unused_login("C_CloseAllSessions");
+        let logout_result = self.end_unused_login("C_CloseAllSessions");
 
+        // The logout may have triggered a fault that ends all sessions.
         self.close_lost_sessions()?;
-        logout?;
-        cleanup
+        logout_result?;
+        session_results.into_iter().collect()
     }
 
     /// Destroys a closed session's state and objects, after waiting for any call that is using it.
     fn end_session(&self, number: CK_SESSION_HANDLE, session: &OpenSession) -> Result<()> {
-        let _login = self.hold_login();
+        let _login_guard = self.hold_login();
         let state = lock(session).take();
         lock(&self.token.certificates).end(number);
         match state {
@@ -176,54 +176,59 @@ impl Slot {
         if !lock(&self.sessions).is_empty() {
             return Ok(());
         }
-        let _login = write_lock(&self.login);
+        let _login_guard = write_lock(&self.login);
         // Another thread may have opened a session meanwhile.
         if !lock(&self.sessions).is_empty() {
             return Ok(());
         }
 
         lock(&self.token.objects).clear();
-        let logout = if self.token.role().is_some() {
-            self.end_login(Logout::Requested(function))
-        } else {
-            Ok(())
-        };
-        let guest_cleanup = self.token.destroy_guest_keys();
-        if self.token.role().is_some() {
-            // The logout failed and the program has no session left to retry with, so drop the
-            // login.
+
+        // Finish the cleanup before reporting either error.
+        let logout_result = self.log_out_if_logged_in(function);
+        let key_cleanup_result = self.token.destroy_guest_keys();
+        let is_still_logged_in = self.token.role().is_some();
+        if is_still_logged_in {
+            // The program has no session left to retry the logout with, so drop the login.
             self.token.client.abandon_login()?;
         }
 
-        // Logout fails with this code if the user was deleted, which counts as success here.
-        if let Err(error) = logout
-            && error.code != CKR_USER_NOT_LOGGED_IN
-        {
-            return Err(error);
+        logout_result?;
+        key_cleanup_result
+    }
+
+    /// Logs out the current user, if any. The caller must hold the login's write lock.
+    fn log_out_if_logged_in(&self, function: &'static str) -> Result<()> {
+        if self.token.role().is_none() {
+            return Ok(());
         }
-        guest_cleanup
+        match self.end_login(Logout::Requested(function)) {
+            // Logout fails with this code if the user was deleted, which counts as success here.
+            Err(error) if error.code == CKR_USER_NOT_LOGGED_IN => Ok(()),
+            result => result,
+        }
     }
 
     pub fn log_out(&self, call: Call<'_>) -> Result<()> {
-        let _login = write_lock(&self.login);
+        let _login_guard = write_lock(&self.login);
         self.end_login(Logout::Requested(call.function))
     }
 
     /// Looks up a session and runs a PKCS#11 call in it.
     ///
     /// If an injected fault on any thread closes all sessions during the call, the call fails even
-    /// if `run` succeeded. Losing the login midway could have made a search result wrong, for
+    /// if `body` succeeded. Losing the login midway could have made a search result wrong, for
     /// example. A successful change, such as `C_CreateObject`, still succeeds, because the cluster
     /// has already applied it.
     pub fn run(
         &self,
         function: &'static str,
-        session: CK_SESSION_HANDLE,
-        run: impl FnOnce(Call<'_>, &OpenSession) -> Result<()>,
+        handle: CK_SESSION_HANDLE,
+        body: impl FnOnce(Call<'_>, &OpenSession) -> Result<()>,
     ) -> Result<()> {
-        let losses_before = self.losses.load(Ordering::Relaxed);
-        let (call, session) = self.call(function, session)?;
-        let result = run(call, &session);
+        let losses_before = self.handled_losses.load(Ordering::Relaxed);
+        let (call, session) = self.call(function, handle)?;
+        let result = body(call, &session);
 
         let were_sessions_lost = self.token.client.login().losses() > losses_before;
         if were_sessions_lost {
@@ -231,11 +236,13 @@ impl Slot {
             let _ = self.close_lost_sessions();
             return match result {
                 Ok(()) if MUTATING_FUNCTIONS.contains(&function) => Ok(()),
+                // The call that triggered the fault reports the fault's own code.
                 Err(error) if error.is_injected => Err(error),
                 _ => Err(Error::CKR_SESSION_HANDLE_INVALID),
             };
         }
 
+        // This code may mean that the user was deleted while logged in.
         if let Err(error) = &result
             && error.code == CKR_USER_NOT_LOGGED_IN
         {
@@ -249,14 +256,14 @@ impl Slot {
     /// Cleans up after an injected fault has ended the sessions, by closing them and dropping their
     /// objects. Does nothing if there was no new fault. No logout request is sent to the HSMs.
     fn close_lost_sessions(&self) -> Result<()> {
-        let losses = self.token.client.login().losses();
-        if self.losses.load(Ordering::Relaxed) >= losses {
+        let total_losses = self.token.client.login().losses();
+        if self.handled_losses.load(Ordering::Relaxed) >= total_losses {
             return Ok(());
         }
-        let _login = write_lock(&self.login);
+        let _login_guard = write_lock(&self.login);
         // Another thread may have cleaned up while this one waited for the lock.
-        let handled_losses = self.losses.fetch_max(losses, Ordering::Relaxed);
-        if handled_losses >= losses {
+        let handled_losses = self.handled_losses.fetch_max(total_losses, Ordering::Relaxed);
+        if handled_losses >= total_losses {
             return Ok(());
         }
 
@@ -267,9 +274,11 @@ impl Slot {
         }
 
         lock(&self.token.objects).clear();
-        let guest_cleanup = self.token.destroy_guest_keys();
+
+        // Drop the login even if the session keys can't be destroyed.
+        let key_cleanup_result = self.token.destroy_guest_keys();
         self.token.client.abandon_login()?;
-        guest_cleanup
+        key_cleanup_result
     }
 
     /// Logs out if the logged-in user has been deleted.
@@ -277,20 +286,21 @@ impl Slot {
         if !self.token.has_deleted_user() {
             return Ok(());
         }
-        let _login = write_lock(&self.login);
+        let _login_guard = write_lock(&self.login);
         self.end_login(Logout::IfUserDeleted)
     }
 
     /// Logs out, and clears whatever could leak to the next user: active operations, pending output
     /// and key handles.
     fn end_login(&self, logout: Logout) -> Result<()> {
-        let public_keys = match logout {
-            Logout::Requested(_) => self.public_keys(),
+        let keys_to_keep = match logout {
+            Logout::Requested(_) => self.non_private_keys(),
+            // A deleted user can't look up keys, so no key handle is kept.
             Logout::IfUserDeleted => Vec::new(),
         };
 
         self.token.log_out(logout, || {
-            lock(&self.token.objects).retain_keys(&public_keys);
+            lock(&self.token.objects).retain_keys(&keys_to_keep);
             lock(&self.token.certificates).destroy_private();
             for session in lock(&self.sessions).values() {
                 if let Some(state) = &mut *lock(&session.state) {
@@ -303,7 +313,7 @@ impl Slot {
     /// Returns the keys to keep in the handle table after logout. In standard mode
     /// (`KMU_PKCS11=standard`), these are the keys with `CKA_PRIVATE` false. Otherwise there are
     /// none.
-    fn public_keys(&self) -> Vec<Handle> {
+    fn non_private_keys(&self) -> Vec<Handle> {
         if !self.token.allows_keys_without_login() {
             return Vec::new();
         }
@@ -311,15 +321,15 @@ impl Slot {
         let handles = lock(&self.token.objects).handles();
         let lookup = self.token.with(|session| {
             let request = session.begin_without_fault();
-            let mut public = Vec::new();
+            let mut non_private = Vec::new();
             for handle in handles {
                 if let Some(key) = request.describe_key(handle).value
                     && !key.booleans.has(Attribute::Private)
                 {
-                    public.push(handle);
+                    non_private.push(handle);
                 }
             }
-            Ok(public)
+            Ok(non_private)
         });
 
         // A failed lookup must not prevent the logout. With an empty list, the logout just
@@ -358,6 +368,7 @@ impl Slot {
         CK_SESSION_INFO { slotID: self.id, state, flags, ulDeviceError: 0 }
     }
 
+    /// Implements `C_Login`. The PIN has the form `user:password`.
     pub fn log_in(&self, call: Call<'_>, user_type: CK_USER_TYPE, pin: &[u8]) -> Result<()> {
         let role = match user_type {
             CKU_USER => LoginType::CryptoUser,
@@ -378,8 +389,9 @@ impl Slot {
         self.check_login(role)?;
         let (name, password) = split_pin(pin, self.token.rules.pin_without_name)?;
 
-        let _login = write_lock(&self.login);
-        // The session may have been closed or lost while this thread waited.
+        let _login_guard = write_lock(&self.login);
+        // While this thread waited, the session may have been closed or lost, or another thread may
+        // have logged in. `self.call` fails if the session is gone.
         self.call(call.function, call.session)?;
         self.check_login(role)?;
         self.token
@@ -390,7 +402,7 @@ impl Slot {
     /// Handles a `CKU_CONTEXT_SPECIFIC` login for the session's active operations.
     fn log_in_for_operation(&self, call: Call<'_>, pin: &[u8]) -> Result<()> {
         let (_, session) = self.call(call.function, call.session)?;
-        let _login = self.hold_login();
+        let _login_guard = self.hold_login();
         let mut session = lock(&session);
         let session = session.as_mut().ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
         let signing = session.signing.as_mut().map(|operation| &mut operation.context_login);
@@ -416,7 +428,7 @@ impl Slot {
     /// Implements `C_InitPIN`, with which a crypto officer sets a crypto user's password.
     pub fn set_user_pin(&self, call: Call<'_>, pin: &[u8]) -> Result<()> {
         self.check_pin_changes_supported()?;
-        let _login = self.hold_login();
+        let _login_guard = self.hold_login();
         if !self.token.is_officer() {
             return Err(Error::CKR_USER_NOT_LOGGED_IN);
         }

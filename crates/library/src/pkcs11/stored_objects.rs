@@ -15,7 +15,7 @@ use super::attribute_names;
 use super::attribute_tables::{Access, symbol};
 use super::call::Call;
 use super::certificates::{
-    self, attributes_to_store, class, is_session_object, is_set, rows, stored,
+    self, attributes_to_store, class_of, is_session_object, is_set, rows, stored_value,
 };
 use super::error::{Error, Result};
 use super::key_check;
@@ -42,7 +42,7 @@ fn is_logged_in(token: &Token) -> bool {
 }
 
 fn is_visible(token: &Token, object: &StoredCertificate, is_logged_in: bool) -> bool {
-    let has_class = class(object) != CKO_DATA || token.rules.is_standard;
+    let has_class = class_of(object) != CKO_DATA || token.rules.is_standard;
     has_class && (is_logged_in || !is_set(object, CKA_PRIVATE))
 }
 
@@ -103,6 +103,7 @@ pub fn create(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<CK_O
 
     let is_token = match template::find(template, CKA_TOKEN) {
         Some(entry) => entry.boolean()?,
+        // Only AWS's and Azure's certificates have no default, and they are token objects.
         None => true,
     };
     call.check_writable(is_token)?;
@@ -137,6 +138,8 @@ fn with_defaults<'a>(
     entries
 }
 
+/// Stores a new object, in the cluster if `is_token` and otherwise in this process, and returns its
+/// object handle.
 fn store(call: Call<'_>, is_token: bool, attributes: &[(u32, &[u8])]) -> Result<CK_OBJECT_HANDLE> {
     check_trust(call.token, is_true(attributes, CKA_TRUSTED))?;
     let is_private = is_true(attributes, CKA_PRIVATE);
@@ -156,7 +159,7 @@ fn store(call: Call<'_>, is_token: bool, attributes: &[(u32, &[u8])]) -> Result<
     } else {
         lock(&call.token.certificates).add(call.session, attributes)
     };
-    Ok(lock(&call.token.objects).number(handle))
+    Ok(lock(&call.token.objects).object_handle(handle))
 }
 
 /// The real library returns `CKR_FUNCTION_FAILED` when its storage is full.
@@ -191,35 +194,47 @@ pub fn copy(
         return Err(Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason));
     }
 
-    let mut copy = call.token.client.with(|session| {
+    let mut object = call.token.client.with(|session| {
         find_object(call.token, &session.begin_before_change(call.function), handle)
     })?;
+    check_can_copy(rules, &object, template)?;
+
+    // This edits only the value in memory, which is then stored as a new object.
+    let changes = attributes_to_store(class_of(&object), template, rules)?;
+    object.edit(&changes);
+    let is_token = is_set(&object, CKA_TOKEN);
+    call.check_writable(is_token)?;
+    let attributes: Vec<_> =
+        object.attributes.iter().map(|(number, value)| (*number, value.as_slice())).collect();
+    store(call, is_token, &attributes)
+}
+
+/// Checks that `original` may be copied with the changes in `template`.
+fn check_can_copy(
+    rules: &Rules,
+    original: &StoredCertificate,
+    template: &[TemplateAttribute<'_>],
+) -> Result<()> {
     if rules.is_azure && !template.is_empty() {
         let reason =
             "Azure's library can't modify a certificate while copying it: pass an empty template";
         return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
-    let is_copyable_by_default = rules.is_azure && stored(&copy, CKA_COPYABLE).is_none();
-    if !is_copyable_by_default && !is_set(&copy, CKA_COPYABLE) {
+    let is_copyable_by_default = rules.is_azure && stored_value(original, CKA_COPYABLE).is_none();
+    if !is_copyable_by_default && !is_set(original, CKA_COPYABLE) {
         return Err(Error::new(CKR_ACTION_PROHIBITED, "CKA_COPYABLE is CK_FALSE"));
     }
-
-    copy.edit(&attributes_to_store(class(&copy), template, rules)?);
-    let is_token = is_set(&copy, CKA_TOKEN);
-    call.check_writable(is_token)?;
-    let attributes: Vec<_> =
-        copy.attributes.iter().map(|(number, value)| (*number, value.as_slice())).collect();
-    store(call, is_token, &attributes)
+    Ok(())
 }
 
 /// Changes attributes of a certificate or a data object.
 pub fn change(call: Call<'_>, handle: Handle, template: &[TemplateAttribute<'_>]) -> Result<()> {
-    let is_temporary = is_session_object(handle);
-    call.check_writable(!is_temporary)?;
+    let is_token = !is_session_object(handle);
+    call.check_writable(is_token)?;
 
     call.on_cluster(Operation::Set, |request| {
         let object = find_if_permitted(call.token, request, handle, CKA_MODIFIABLE)?;
-        let class = class(&object);
+        let class = class_of(&object);
 
         let immutable = immutable_attributes(call.token.rules, class);
         if let Some(entry) = template.iter().find(|entry| immutable.contains(&entry.attribute)) {
@@ -228,13 +243,16 @@ pub fn change(call: Call<'_>, handle: Handle, template: &[TemplateAttribute<'_>]
         }
 
         let attributes = attributes_to_store(class, template, call.token.rules)?;
-        check_trust(call.token, is_set(&object, CKA_TRUSTED) || is_true(&attributes, CKA_TRUSTED))?;
+        let is_or_becomes_trusted =
+            is_set(&object, CKA_TRUSTED) || is_true(&attributes, CKA_TRUSTED);
+        check_trust(call.token, is_or_becomes_trusted)?;
         check_change(call.token, &object, &attributes)?;
 
-        if is_temporary {
-            return lock(&call.token.certificates).edit(handle, &attributes);
+        if is_token {
+            Ok(request.change_certificate(handle, &attributes).into_result()?)
+        } else {
+            lock(&call.token.certificates).edit(handle, &attributes)
         }
-        Ok(request.change_certificate(handle, &attributes).into_result()?)
     })
 }
 
@@ -249,23 +267,25 @@ fn immutable_attributes(rules: &Rules, class: CK_OBJECT_CLASS) -> &'static [CK_A
 }
 
 /// Rejects a change to `CKA_TOKEN` or `CKA_PRIVATE`, or one that re-enables `CKA_COPYABLE`.
-fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])]) -> Result<()> {
-    for (attribute, value) in new {
+fn check_change(token: &Token, object: &StoredCertificate, changes: &[(u32, &[u8])]) -> Result<()> {
+    for (attribute, value) in changes {
         let attribute = CK_ATTRIBUTE_TYPE::from(*attribute);
-        let is_true = *value == [CK_TRUE];
-        let rule = match attribute {
+        let becomes_true = *value == [CK_TRUE];
+        let violated_rule = match attribute {
             // Allow this for Azure: Microsoft's sample code sets `CKA_TOKEN` to false on a stored
             // certificate, which remains a token object.
             CKA_TOKEN if token.rules.is_azure && !is_session_object(object.handle) => continue,
-            CKA_TOKEN | CKA_PRIVATE if is_true != is_set(object, attribute) => {
+            CKA_TOKEN | CKA_PRIVATE if becomes_true != is_set(object, attribute) => {
                 "can be set only when an object is created or copied"
             }
-            CKA_COPYABLE if is_true && stored(object, attribute) == Some(&[CK_FALSE]) => {
+            CKA_COPYABLE
+                if becomes_true && stored_value(object, attribute) == Some(&[CK_FALSE]) =>
+            {
                 "can only be made more restrictive"
             }
             _ => continue,
         };
-        let reason = format!("{} {rule}", attribute_names::name(attribute));
+        let reason = format!("{} {violated_rule}", attribute_names::name(attribute));
         return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
     Ok(())
@@ -273,16 +293,17 @@ fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])])
 
 /// Deletes a certificate or a data object.
 pub fn destroy(call: Call<'_>, handle: Handle) -> Result<()> {
-    let is_temporary = is_session_object(handle);
-    call.check_writable(!is_temporary)?;
+    let is_token = !is_session_object(handle);
+    call.check_writable(is_token)?;
 
     call.on_cluster(Operation::Delete, |request| {
         find_if_permitted(call.token, request, handle, CKA_DESTROYABLE)?;
 
-        if is_temporary {
-            return lock(&call.token.certificates).delete(handle);
+        if is_token {
+            Ok(request.delete_certificate(handle).into_result()?)
+        } else {
+            lock(&call.token.certificates).delete(handle)
         }
-        Ok(request.delete_certificate(handle).into_result()?)
     })?;
     lock(&call.token.objects).forget(handle);
     Ok(())

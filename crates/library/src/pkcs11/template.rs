@@ -94,6 +94,7 @@ pub fn read(
         edwards::set_standard_form(&mut key, template)?;
     }
 
+    // Some libraries accept a "recover" attribute only if it equals its ordinary counterpart.
     for (recover, usage) in [(CKA_SIGN_RECOVER, CKA_SIGN), (CKA_VERIFY_RECOVER, CKA_VERIFY)] {
         if let Some(entry) = find(template, recover)
             && rules.symbol(access, kind, recover) == symbol::SAME_AS_USAGE
@@ -161,23 +162,9 @@ pub fn change(
     template: &[TemplateAttribute<'_>],
     edit: Edit,
 ) -> Result<KeyTemplate> {
-    let kind = rules.kind_of(key).ok_or(Error::CKR_ATTRIBUTE_READ_ONLY)?;
-    for entry in template {
-        if is_read_only(rules, kind, entry.attribute, edit) {
-            let name = attribute_names::name(entry.attribute);
-            let reason = format!("{name} is read-only for keys");
-            return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
-        }
-    }
-    check(rules, Access::Generate, kind, template)?;
-    check_permission(rules, key, edit)?;
-    implied_attributes::check_change(template, key)?;
+    check_edit(rules, key, template, edit)?;
 
-    let modifies_trust = edit == Edit::Modify && find(template, CKA_TRUSTED).is_some();
-    if modifies_trust && key.booleans.has(Attribute::Trusted) {
-        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, "only an officer can change CKA_TRUSTED"));
-    }
-
+    // Start from the key's current attributes.
     let mut changed = KeyTemplate::new(key.booleans);
     changed.token = key.token;
     changed.modifiable = key.is_modifiable();
@@ -202,6 +189,34 @@ pub fn change(
         check_can_require_pin(&changed)?;
     }
     Ok(changed)
+}
+
+/// Checks that `key` may be edited, and that `template` has only attributes that the edit may set.
+fn check_edit(
+    rules: &Rules,
+    key: &Key,
+    template: &[TemplateAttribute<'_>],
+    edit: Edit,
+) -> Result<()> {
+    let kind = rules.kind_of(key).ok_or(Error::CKR_ATTRIBUTE_READ_ONLY)?;
+    for entry in template {
+        if is_read_only(rules, kind, entry.attribute, edit) {
+            let name = attribute_names::name(entry.attribute);
+            let reason = format!("{name} is read-only for keys");
+            return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+        }
+    }
+
+    // Edits have no attribute table of their own, so the one for generating a key applies.
+    check(rules, Access::Generate, kind, template)?;
+    check_permission(rules, key, edit)?;
+    implied_attributes::check_change(template, key)?;
+
+    let modifies_trust = edit == Edit::Modify && find(template, CKA_TRUSTED).is_some();
+    if modifies_trust && key.booleans.has(Attribute::Trusted) {
+        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, "only an officer can change CKA_TRUSTED"));
+    }
+    Ok(())
 }
 
 /// Whether an edit that includes this attribute fails with `CKR_ATTRIBUTE_READ_ONLY`.
@@ -299,23 +314,26 @@ pub fn check_against(
     template: &[TemplateAttribute<'_>],
     unwrap_template: AttributeTemplate,
 ) -> Result<()> {
-    for (attribute, value) in unwrap_template.attributes() {
-        let Some(number) = boolean_type(attribute) else { continue };
-        if !value && rules.symbol(Access::Unwrap, kind, number) == symbol::ONLY_TRUE {
+    for (attribute, required_value) in unwrap_template.attributes() {
+        // Skip an HSM attribute that has no boolean counterpart in PKCS#11.
+        let Some(attribute_type) = boolean_type(attribute) else { continue };
+        if !required_value
+            && rules.symbol(Access::Unwrap, kind, attribute_type) == symbol::ONLY_TRUE
+        {
             let reason = format!(
                 "the unwrapping key's CKA_UNWRAP_TEMPLATE sets {} = CK_FALSE, which isn't allowed \
                  for this type of key",
-                attribute_names::name(number)
+                attribute_names::name(attribute_type)
             );
             return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
         }
 
-        if let Some(entry) = find(template, number)
-            && entry.boolean().ok() != Some(value)
+        if let Some(entry) = find(template, attribute_type)
+            && entry.boolean().ok() != Some(required_value)
         {
             let reason = format!(
                 "{} conflicts with the unwrapping key's CKA_UNWRAP_TEMPLATE",
-                attribute_names::name(number)
+                attribute_names::name(attribute_type)
             );
             return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
         }
@@ -375,8 +393,9 @@ fn check_rule(rules: &Rules, rule: u8, entry: &TemplateAttribute<'_>) -> Result<
             Ok(())
         }
         symbol::UNSUPPORTED => {
-            let who = if rules.is_standard { "the token" } else { "CloudHSM" };
-            let reason = format!("{who} doesn't accept {} for this type of key: remove it", name());
+            let subject = if rules.is_standard { "the token" } else { "CloudHSM" };
+            let reason =
+                format!("{subject} doesn't accept {} for this type of key: remove it", name());
             Err(Error::new(rules.unknown_attribute, reason))
         }
         symbol::BAD_ARGUMENT => {

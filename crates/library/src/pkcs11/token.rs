@@ -8,7 +8,7 @@ use kmu_cluster_setup::Clients;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::{LoginType, UserType};
-use kmu_hsm::{FindKey, Session};
+use kmu_hsm::{FindKey, Session, Status};
 
 use super::azure;
 use super::certificates::SessionObjects;
@@ -56,19 +56,19 @@ pub struct Token {
 }
 
 impl Token {
-    /// Opens the token for a configured cluster. Object handles are numbered from `last + 1`,
-    /// unless the emulated library uses the HSM's key handles as object handles.
-    pub fn open(config: ClusterConfig, last: CK_ULONG) -> Result<Self> {
-        let client = Client::open_as(&config, &FRONTEND.configure(), |cluster_file| {
-            // The environment takes precedence over the cluster file.
-            config.options.library.or(cluster_file.library).unwrap_or_default()
-        });
-        let client = client.map_err(|error| Error::new(CKR_GENERAL_ERROR, error.to_string()))?;
+    /// Opens the token for a configured cluster. Object handles start above `last_handle`, unless
+    /// the emulated library uses the HSM's key handles as object handles.
+    pub fn open(config: ClusterConfig, last_handle: CK_ULONG) -> Result<Self> {
+        let client = open_client(&config)?;
+        // `settings` are the user's options, while `rules` are fixed for the emulated library.
         let settings = client.rules;
         let rules = Rules::for_library(client.emulated);
 
+        // In standard mode, some keys are usable without a login, through a guest session.
         let guest_session =
             if rules.is_standard { Some(Mutex::new(open_guest_session(&client)?)) } else { None };
+
+        // A library that lacks `CKM_AES_KEY_WRAP` can be configured to use Client SDK 3's.
         let mut key_wraps = rules.key_wraps;
         if key_wraps.is_none() && settings.key_wrap_mapping == Some(true) {
             key_wraps = Some(SDK_3_KEY_WRAPS);
@@ -83,7 +83,7 @@ impl Token {
             // `ecdh_without_kdf` is set.
             reveals_shared_secrets: !rules.is_aws() || settings.ecdh_without_kdf == Some(true),
             key_wraps,
-            objects: Mutex::new(ObjectHandles::new(last, rules.uses_hsm_handles)),
+            objects: Mutex::new(ObjectHandles::new(last_handle, rules.uses_hsm_handles)),
             certificates: Mutex::default(),
             client,
             guest_session,
@@ -94,6 +94,8 @@ impl Token {
     pub fn mechanism_info(&self, number: CK_MECHANISM_TYPE) -> Result<CK_MECHANISM_INFO> {
         let row = self.rules.row(mechanisms::find(number)).ok_or(Error::CKR_MECHANISM_INVALID)?;
         let mut info = self.rules.info(row);
+
+        // In FIPS mode, a plain cipher such as AES-CBC can only unwrap keys.
         if matches!(row.wraps, Some(WrapMethod::Cipher)) && self.client.fips_mode {
             info.flags &= !CKF_WRAP;
         }
@@ -180,13 +182,15 @@ impl Token {
         password: &str,
     ) -> Result<()> {
         let mut guest_session = self.guest_session();
-        let mut login = self.client.login();
-        let answer = login.log_in(function, role, name, password);
+        let mut user_session = self.client.login();
+        let login_result = user_session.log_in(function, role, name, password);
 
         if let Some(guest_session) = &mut guest_session {
-            move_non_private_session_keys(&mut login, guest_session)?;
-            if answer.is_ok()
-                && let Err(status) = login.refresh_public_keys().into_result()
+            // Hand over the session keys that were created without a login. This does nothing
+            // unless a crypto user is now logged in.
+            move_non_private_session_keys(guest_session, &mut user_session)?;
+            if login_result.is_ok()
+                && let Err(status) = user_session.refresh_public_keys().into_result()
             {
                 FRONTEND
                     .log
@@ -194,14 +198,7 @@ impl Token {
             }
         }
 
-        answer.map_err(|status| match status.code {
-            ReturnCode::USER_LOCKED => {
-                let arguments = kmu_cluster_setup::suggestion::unlock_arguments(name);
-                let reason = format!("{status}; run kmu {arguments}");
-                Error::new(CKR_PIN_LOCKED, reason)
-            }
-            _ => status.into(),
-        })
+        login_result.map_err(|status| login_error(status, name))
     }
 
     /// Logs the user out and destroys the session keys, except those that are usable without a
@@ -211,34 +208,34 @@ impl Token {
     /// before another thread can log in.
     pub fn log_out(&self, logout: Logout, forget: impl FnOnce()) -> Result<()> {
         let mut guest_session = self.guest_session();
-        let mut login = self.client.login();
-        let was_logged_in = login.user().is_some();
+        let mut user_session = self.client.login();
+        let was_logged_in = user_session.user().is_some();
 
         let result = match logout {
             Logout::Requested(function) => {
-                // Move the keys that outlive the login to safety.
+                // Non-private keys outlive the login, so move them to the guest session first.
                 if let Some(guest_session) = &mut guest_session {
-                    move_non_private_session_keys(guest_session, &mut login)?;
+                    move_non_private_session_keys(&mut user_session, guest_session)?;
                 }
-                login.begin(request(function, Operation::Logout)).log_out().into_result()
+                user_session.begin(request(function, Operation::Logout)).log_out().into_result()
             }
             Logout::IfUserDeleted => {
-                if !is_deleted(&mut login) {
+                if !is_deleted(&mut user_session) {
                     return Ok(());
                 }
                 // For a deleted user, the logout reports an error but still ends the login.
-                let _ = login.begin_without_fault().log_out();
+                let _ = user_session.begin_without_fault().log_out();
                 Ok(())
             }
         };
 
-        let has_logged_out = was_logged_in && login.user().is_none();
+        let has_logged_out = was_logged_in && user_session.user().is_none();
         if has_logged_out {
-            login.invalidate_connections();
+            user_session.invalidate_connections();
             forget();
         } else if let Some(guest_session) = &mut guest_session {
             // The logout failed, so move the keys back.
-            move_non_private_session_keys(&mut login, guest_session)?;
+            move_non_private_session_keys(guest_session, &mut user_session)?;
         }
         Ok(result?)
     }
@@ -299,19 +296,20 @@ impl Token {
         let requests =
             Session::begin_on_each(&mut node_sessions, request(function, Operation::Set));
 
-        // Every node gets the request, even if another node's response is lost.
+        // Stop at a node that refuses. If only its response is lost, the change did take effect, so
+        // continue with the other nodes and report the loss afterward.
         let mut first_lost_response = None;
-        for mut request in requests {
-            let mut answer = request.change_password(role, name, &credentials);
+        for mut node_request in requests {
+            let mut answer = node_request.change_password(role, name, &credentials);
             if answer.status.code == ReturnCode::UNKNOWN_USER {
-                answer = request.create_user(UserType::CryptoUser, name, &credentials);
+                answer = node_request.create_user(UserType::CryptoUser, name, &credentials);
             }
-            if let Err(status) = answer.into_result() {
-                if !request.loses_response() {
-                    return Err(status.into());
-                }
-                first_lost_response.get_or_insert(status);
+
+            let Err(status) = answer.into_result() else { continue };
+            if !node_request.loses_response() {
+                return Err(status.into());
             }
+            first_lost_response.get_or_insert(status);
         }
         if let Some(status) = first_lost_response {
             return Err(status.into());
@@ -342,6 +340,24 @@ fn open_guest_session(client: &Client) -> Result<Session> {
     Ok(guest_session)
 }
 
+/// Converts the failure of a login as `name`, adding advice if the user is locked.
+fn login_error(status: Status, name: &str) -> Error {
+    if status.code != ReturnCode::USER_LOCKED {
+        return status.into();
+    }
+    let arguments = kmu_cluster_setup::suggestion::unlock_arguments(name);
+    Error::new(CKR_PIN_LOCKED, format!("{status}; run kmu {arguments}"))
+}
+
+/// Connects to a cluster, emulating the library that its configuration selects.
+fn open_client(config: &ClusterConfig) -> Result<Client> {
+    let client = Client::open_as(config, &FRONTEND.configure(), |cluster_file| {
+        // The environment takes precedence over the cluster file.
+        config.options.library.or(cluster_file.library).unwrap_or_default()
+    });
+    client.map_err(|error| Error::new(CKR_GENERAL_ERROR, error.to_string()))
+}
+
 /// Reports a key that the guest session can't see as a missing login.
 fn guest_error(error: Error) -> Error {
     if error.code != CKR_KEY_HANDLE_INVALID {
@@ -367,7 +383,7 @@ fn is_deleted(session: &mut Session) -> bool {
 ///
 /// Does nothing unless `to` is logged in as a crypto user. A session from `open_guest_session`
 /// counts as one.
-fn move_non_private_session_keys(to: &mut Session, from: &mut Session) -> Result<()> {
+fn move_non_private_session_keys(from: &mut Session, to: &mut Session) -> Result<()> {
     match to.user() {
         Some((UserType::CryptoUser, _)) => Ok(to.take_public_keys(from).into_result()?),
         _ => Ok(()),

@@ -10,7 +10,7 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::key::Key;
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
-use kmu_hsm::{BareKey, Reason, Status, WrapKey, WrapMechanism};
+use kmu_hsm::{BareKey, KeyTemplate, Reason, Status, WrapKey, WrapMechanism};
 
 use super::attribute_tables::Access;
 use super::call::Call;
@@ -19,6 +19,7 @@ use super::encryption::BufferOutput;
 use super::error::{Error, Result};
 use super::implied_attributes;
 use super::key_check::{self, KeyUsage};
+use super::key_kind::KeyKind;
 use super::mechanisms::{Mechanism, WrapMethod};
 use super::new_keys::kind_of;
 use super::parameter::{RequestedMechanism, invalid};
@@ -57,6 +58,7 @@ pub fn wrap_key(
     handles: WrapHandles,
     capacity: Option<usize>,
 ) -> Result<(BufferOutput, Option<Vec<u8>>)> {
+    // The hash identifies a repetition of the same call.
     let mut hasher = DefaultHasher::new();
     (mechanism.number, &mechanism.parameter, handles).hash(&mut hasher);
     let request_hash = hasher.finish();
@@ -97,6 +99,8 @@ impl PendingWrap {
     }
 }
 
+/// Wraps a key in the HSM. The result includes snapshots of both keys, so that a repeated call can
+/// tell whether it is still valid.
 fn wrap_in_cluster(
     call: Call<'_>,
     request_hash: u64,
@@ -118,6 +122,7 @@ fn wrap_in_cluster(
         let snapshots = [wrapping_snapshot, key_snapshot];
 
         let to_error = |status| wrap_error(status, request.how.mechanism);
+        // Some mechanisms, such as AES-CBC, pad the key and encrypt it like data.
         if let Some(cipher) = &cipher {
             let answer = admitted.wrap_padded_key(key, wrapping_key, cipher);
             let bytes = answer.into_result().map_err(to_error)?;
@@ -130,39 +135,74 @@ fn wrap_in_cluster(
 
 /// Converts the HSM's refusal to wrap a key to the return code of `C_WrapKey`.
 fn wrap_error(status: Status, mechanism: Wrapping) -> Error {
-    let invalid_value_code = match mechanism {
+    let code = match status.reason() {
+        Some(Reason::NotTrusted(_)) => CKR_KEY_NOT_WRAPPABLE,
+        // The key doesn't match the wrapping key's `CKA_WRAP_TEMPLATE`.
+        Some(Reason::OtherAttributes(_)) => CKR_KEY_HANDLE_INVALID,
+        _ if status.code == ReturnCode::NOT_EXTRACTABLE => CKR_KEY_UNEXTRACTABLE,
+        Some(Reason::PublicKey(_)) => CKR_KEY_NOT_WRAPPABLE,
+        _ => return Error::from(status).for_invalid_value(invalid_value_code(mechanism)),
+    };
+    Error { code, ..Error::from(status) }
+}
+
+/// The return code for an "invalid value" error from wrapping with `mechanism`.
+fn invalid_value_code(mechanism: Wrapping) -> CK_RV {
+    match mechanism {
         // AES-GCM can wrap a key of any size, so an "invalid value" error from the HSM must be
         // about the IV or the tag.
         Wrapping::AesGcm | Wrapping::CloudHsmAesGcm => CKR_MECHANISM_PARAM_INVALID,
         _ => CKR_KEY_SIZE_RANGE,
-    };
-    let error = Error::from(status.clone()).for_invalid_value(invalid_value_code);
-
-    let code = match status.reason() {
-        Some(Reason::NotTrusted(_)) => CKR_KEY_NOT_WRAPPABLE,
-        Some(Reason::OtherAttributes(_)) => CKR_KEY_HANDLE_INVALID,
-        _ if status.code == ReturnCode::NOT_EXTRACTABLE => CKR_KEY_UNEXTRACTABLE,
-        Some(Reason::PublicKey(_)) => CKR_KEY_NOT_WRAPPABLE,
-        _ => error.code,
-    };
-    Error { code, ..error }
+    }
 }
 
 /// Implements `C_UnwrapKey`, enforcing the unwrapping key's `CKA_UNWRAP_TEMPLATE`.
 pub fn unwrap_key(
     call: Call<'_>,
-    keys: &mut Vec<Handle>,
+    session_keys: &mut Vec<Handle>,
     mechanism: &RequestedMechanism<'_>,
-    unwrapping_key: CK_OBJECT_HANDLE,
+    unwrapping_object: CK_OBJECT_HANDLE,
     wrapped: &[u8],
     template: &[TemplateAttribute<'_>],
 ) -> Result<CK_OBJECT_HANDLE> {
     key_check::check_login(call.token)?;
     let ResolvedMechanism { row, how, cipher } =
         resolve_mechanism(call.token, mechanism, Direction::Decrypt)?;
-    let unwrapping_key = call.object(unwrapping_key).map_err(for_unwrapping_key)?;
+    let unwrapping_handle = call.object(unwrapping_object).map_err(for_unwrapping_key)?;
 
     let kind = kind_of(call.token.rules, template)?;
+    let new_key = read_unwrapped_attributes(call, kind, template)?;
+
+    let (class, key_type) = kind.class_and_type();
+    let request = BareKey {
+        wrapped: wrapped.to_vec(),
+        unwrapping_key: unwrapping_handle,
+        how,
+        class,
+        key_type,
+    };
+    let handle = call.update(Operation::Create, |admitted| {
+        let usage = KeyUsage { mechanism: row, ability: Attribute::Unwrap };
+        let unwrapping_key = key_check::check_key(call.token, admitted, unwrapping_handle, usage)
+            .map_err(for_unwrapping_key)?;
+        let unwrap_template = unwrapping_key.template(Attribute::UnwrapTemplate);
+        template::check_against(call.token.rules, kind, template, unwrap_template)?;
+
+        let unwrapped = match &cipher {
+            Some(cipher) => admitted.unwrap_key_with_cipher(&request, cipher, &new_key),
+            None => admitted.unwrap_bare_key(&request, &new_key),
+        };
+        unwrapped.into_result().map_err(unwrap_error)
+    })?;
+    Ok(call.register_new_key(session_keys, handle, new_key.token))
+}
+
+/// Validates the template of `C_UnwrapKey`, and returns the new key's attributes.
+fn read_unwrapped_attributes(
+    call: Call<'_>,
+    kind: KeyKind,
+    template: &[TemplateAttribute<'_>],
+) -> Result<KeyTemplate> {
     let mut key = template::read(call.token.rules, Access::Unwrap, kind, template)?;
     key.value_length = implied_attributes::value_length(template)?;
     key.public_key_info = implied_attributes::public_key(template)?.map(|public| public.der);
@@ -170,23 +210,7 @@ pub fn unwrap_key(
     if let Some(curve) = key.curve {
         call.token.client.check_curve(curve)?;
     }
-
-    let (class, key_type) = kind.class_and_type();
-    let request = BareKey { wrapped: wrapped.to_vec(), unwrapping_key, how, class, key_type };
-    let handle = call.update(Operation::Create, |admitted| {
-        let usage = KeyUsage { mechanism: row, ability: Attribute::Unwrap };
-        let unwrapper = key_check::check_key(call.token, admitted, unwrapping_key, usage)
-            .map_err(for_unwrapping_key)?;
-        let required = unwrapper.template(Attribute::UnwrapTemplate);
-        template::check_against(call.token.rules, kind, template, required)?;
-
-        let unwrapped = match &cipher {
-            Some(cipher) => admitted.unwrap_key_with_cipher(&request, cipher, &key),
-            None => admitted.unwrap_bare_key(&request, &key),
-        };
-        unwrapped.into_result().map_err(unwrap_error)
-    })?;
-    Ok(call.register_new_key(keys, handle, key.token))
+    Ok(key)
 }
 
 fn unwrap_error(status: Status) -> Error {

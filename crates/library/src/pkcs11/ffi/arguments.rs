@@ -43,6 +43,7 @@ impl Limit {
         Self { max, code }
     }
 
+    /// Converts a length from the caller to `usize`, and fails if it exceeds this limit.
     fn check(self, length: CK_ULONG) -> Result<usize> {
         let max = self.max;
         if let Ok(length) = usize::try_from(length)
@@ -217,7 +218,7 @@ impl<T: Copy> Buffer<T> {
     }
 
     fn require_length(&self, needed: usize) -> Result<()> {
-        OutPointer(self.length).put(number(needed))?;
+        OutPointer(self.length).put(to_ulong(needed))?;
         if self.buffer.is_null() { Ok(()) } else { Err(Error::CKR_BUFFER_TOO_SMALL) }
     }
 
@@ -226,7 +227,7 @@ impl<T: Copy> Buffer<T> {
         // SAFETY: `Argument::read` requires that a non-NULL buffer is valid for `capacity`
         // elements.
         unsafe { self.buffer.copy_from(elements.as_ptr(), elements.len()) };
-        OutPointer(self.length).put(number(elements.len()))
+        OutPointer(self.length).put(to_ulong(elements.len()))
     }
 }
 
@@ -308,7 +309,7 @@ macro_rules! plain_arguments {
 plain_arguments!(CK_BBOOL CK_ULONG CK_NOTIFY *mut c_void *mut u8);
 
 /// Converts a length to `CK_ULONG`, saturating on overflow.
-pub fn number(length: usize) -> CK_ULONG {
+pub fn to_ulong(length: usize) -> CK_ULONG {
     CK_ULONG::try_from(length).unwrap_or(CK_ULONG::MAX)
 }
 

@@ -2,7 +2,7 @@
 
 use cryptoki_sys::*;
 
-use super::arguments::number;
+use super::arguments::to_ulong;
 use crate::pkcs11::attribute_names;
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::objects::AttributeData;
@@ -53,9 +53,9 @@ unsafe fn fill(entry: &mut CK_ATTRIBUTE, value: &AttributeData) -> Result<CK_ULO
     // Return early for an empty value too: there is nothing to write, and the pointer may be
     // misaligned.
     if entry.pValue.is_null() || length == 0 {
-        return Ok(number(length));
+        return Ok(to_ulong(length));
     }
-    if number(length) > entry.ulValueLen {
+    if to_ulong(length) > entry.ulValueLen {
         return Err(CKR_BUFFER_TOO_SMALL);
     }
 
@@ -63,6 +63,7 @@ unsafe fn fill(entry: &mut CK_ATTRIBUTE, value: &AttributeData) -> Result<CK_ULO
     unsafe {
         match value {
             AttributeData::Template(attributes) => {
+                // The buffer is itself an array of attributes, each of which receives a boolean.
                 let first = entry.pValue.cast::<CK_ATTRIBUTE>();
                 let nested_entries = std::slice::from_raw_parts_mut(first, attributes.len());
                 for (nested, &(attribute, flag)) in nested_entries.iter_mut().zip(attributes) {
@@ -73,8 +74,9 @@ unsafe fn fill(entry: &mut CK_ATTRIBUTE, value: &AttributeData) -> Result<CK_ULO
             AttributeData::Known(bytes) => {
                 entry.pValue.cast::<u8>().copy_from_nonoverlapping(bytes.as_ptr(), length);
             }
+            // This was rejected above.
             AttributeData::Secret => {}
         }
     }
-    Ok(number(length))
+    Ok(to_ulong(length))
 }

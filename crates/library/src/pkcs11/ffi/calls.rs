@@ -12,7 +12,8 @@ use crate::pkcs11::slot::{OpenSession, Slot};
 use crate::pkcs11::slots::Slots;
 
 /// Runs the body of a PKCS#11 function, catching any panic, and returns its `CK_RV`. The result is
-/// logged along with the reason for an error, which the return code can't carry.
+/// logged along with the reason for an error, which the return code can't carry. `run` takes `()`
+/// because the `function!` macro gives every body one context argument.
 pub fn call(name: &str, run: impl FnOnce(()) -> Result<()>) -> CK_RV {
     let result = kmu_client::call(|| run(()));
     let (code, reason) = match &result {
@@ -41,17 +42,17 @@ pub fn with_slot(name: &str, id: CK_SLOT_ID, run: impl FnOnce(&Slot) -> Result<(
     })
 }
 
-/// Looks up the session with handle `number` and passes it to `run`. If `run` fails, the return
+/// Looks up the session with this handle and passes it to `body`. If `body` fails, the return
 /// code is changed to the one that the emulated library would use.
 fn run_in_session(
     name: &'static str,
-    number: CK_SESSION_HANDLE,
-    run: impl FnOnce(&Slot, Call<'_>, &OpenSession) -> Result<()>,
+    handle: CK_SESSION_HANDLE,
+    body: impl FnOnce(&Slot, Call<'_>, &OpenSession) -> Result<()>,
 ) -> CK_RV {
     call(name, |()| {
         let slots = slots_if_open()?.ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
-        let slot = slots.find_by_session(number)?;
-        let result = slot.run(name, number, |call, session| run(slot, call, session));
+        let slot = slots.find_by_session(handle)?;
+        let result = slot.run(name, handle, |context, session| body(slot, context, session));
         result.map_err(|error| slot.token.rules.translate(error))
     })
 }
@@ -74,10 +75,10 @@ pub fn with_session(
     run: impl FnOnce((Call<'_>, &mut SessionState)) -> Result<()>,
 ) -> CK_RV {
     run_in_session(name, number, |slot, call, session| {
-        let _login = slot.hold_login();
-        let mut session = lock(session);
+        let _login_guard = slot.hold_login();
+        let mut state = lock(session);
         // Another thread may have closed the session while this thread waited for the lock.
-        run((call, session.as_mut().ok_or(Error::CKR_SESSION_HANDLE_INVALID)?))
+        run((call, state.as_mut().ok_or(Error::CKR_SESSION_HANDLE_INVALID)?))
     })
 }
 

@@ -202,10 +202,10 @@ functions! {
                 model: padded("LS2"),
                 serialNumber: padded(&slot.token.serial),
                 flags: slot.token.rules.flags,
-                ulMaxSessionCount: number(MAX_SESSIONS),
-                ulSessionCount: number(sessions.total),
-                ulMaxRwSessionCount: number(MAX_SESSIONS),
-                ulRwSessionCount: number(sessions.writable),
+                ulMaxSessionCount: to_ulong(MAX_SESSIONS),
+                ulSessionCount: to_ulong(sessions.total),
+                ulMaxRwSessionCount: to_ulong(MAX_SESSIONS),
+                ulRwSessionCount: to_ulong(sessions.writable),
                 ulMaxPinLen: 32,
                 ulMinPinLen: 8,
                 ulTotalPublicMemory: unknown,
@@ -315,11 +315,11 @@ functions! {
             if objects.is_missing() {
                 // AWS's samples pass a NULL buffer to count the results. Return the count without
                 // consuming any results, so that the next call can fetch them.
-                return count.put(number(results.len().min(objects.max_count())));
+                return count.put(to_ulong(results.len().min(objects.max_count())));
             }
             let next = search::next(results, objects.max_count());
             objects.fill(&next)?;
-            count.put(number(next.len()))
+            count.put(to_ulong(next.len()))
         }
         C_FindObjectsFinal(_, search_results;) {
             end(search_results).map(drop)

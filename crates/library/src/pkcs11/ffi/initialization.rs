@@ -122,6 +122,7 @@ fn for_pkcs11(options: Options) -> Options {
 /// `open`.
 fn configured_library() -> Option<Library> {
     let options = options_of(library_path().as_deref()).ok()?;
+    // The environment's choice.
     if let Some(library) = options.library {
         return Some(library);
     }
@@ -130,6 +131,7 @@ fn configured_library() -> Option<Library> {
     {
         return Some(library);
     }
+    // The default, which the file name implies.
     options.clients.library
 }
 

@@ -93,21 +93,22 @@ unsafe fn read_mechanism(raw: &CK_MECHANISM) -> Result<MechanismArgument<'_>> {
         let length = raw.ulParameterLen;
         let row = mechanisms::find(raw.mechanism);
 
+        // For AES-GCM, remember where the caller's IV is, so that `put_iv` can overwrite it.
         let mut iv_buffer = null_mut();
         let parameter = match row.map_or(ParameterType::Bytes, |row| row.parameter) {
             ParameterType::Gcm => {
-                let fields: CK_GCM_PARAMS = structure(pointer, length)?;
+                let fields: CK_GCM_PARAMS = read_structure(pointer, length)?;
                 iv_buffer = fields.pIv;
-                gcm(fields)?
+                read_gcm(fields)?
             }
-            ParameterType::Oaep => Parameter::Oaep(oaep(structure(pointer, length)?)?),
+            ParameterType::Oaep => Parameter::Oaep(read_oaep(read_structure(pointer, length)?)?),
             ParameterType::RsaAes => {
-                let fields: CK_RSA_AES_KEY_WRAP_PARAMS = structure(pointer, length)?;
+                let fields: CK_RSA_AES_KEY_WRAP_PARAMS = read_structure(pointer, length)?;
                 let oaep_fields = fields.pOAEPParams.as_ref().ok_or(Error::CKR_ARGUMENTS_BAD)?;
-                Parameter::RsaAes(fields.ulAESKeyBits, oaep(*oaep_fields)?)
+                Parameter::RsaAes(fields.ulAESKeyBits, read_oaep(*oaep_fields)?)
             }
             ParameterType::Ecdh => {
-                let fields: CK_ECDH1_DERIVE_PARAMS = structure(pointer, length)?;
+                let fields: CK_ECDH1_DERIVE_PARAMS = read_structure(pointer, length)?;
                 Parameter::Ecdh {
                     function: fields.kdf,
                     shared_info: slice(fields.pSharedData, fields.ulSharedDataLen, FIELD)?,
@@ -115,7 +116,7 @@ unsafe fn read_mechanism(raw: &CK_MECHANISM) -> Result<MechanismArgument<'_>> {
                 }
             }
             ParameterType::Counter => {
-                let fields: CounterParameters = structure(pointer, length)?;
+                let fields: CounterParameters = read_structure(pointer, length)?;
                 let mut parts = Vec::new();
                 for part in slice(fields.data, fields.count, PARTS)? {
                     let value = slice(part.pValue.cast::<u8>(), part.ulValueLen, FIELD)?;
@@ -136,7 +137,7 @@ unsafe fn read_mechanism(raw: &CK_MECHANISM) -> Result<MechanismArgument<'_>> {
 /// # Safety
 /// `pointer` must be NULL or valid for reads of `length` bytes. Every bit pattern must be a valid
 /// `T`.
-unsafe fn structure<T>(pointer: *const c_void, length: CK_ULONG) -> Result<T> {
+unsafe fn read_structure<T>(pointer: *const c_void, length: CK_ULONG) -> Result<T> {
     let is_whole = usize::try_from(length).is_ok_and(|length| length >= size_of::<T>());
     if pointer.is_null() || !is_whole {
         return Err(invalid("the parameter is missing or too short"));
@@ -146,9 +147,11 @@ unsafe fn structure<T>(pointer: *const c_void, length: CK_ULONG) -> Result<T> {
     Ok(unsafe { pointer.cast::<T>().read_unaligned() })
 }
 
+/// Copies the AES-GCM parameters, distinguishing a NULL IV from an empty one.
+///
 /// # Safety
 /// `pIv` and `pAAD` must each be NULL or valid for reads of their lengths.
-unsafe fn gcm(raw: CK_GCM_PARAMS) -> Result<Parameter<'static>> {
+unsafe fn read_gcm(raw: CK_GCM_PARAMS) -> Result<Parameter<'static>> {
     // SAFETY: guaranteed by the caller.
     unsafe {
         let iv = slice(raw.pIv, raw.ulIvLen, FIELD)?;
@@ -164,7 +167,7 @@ unsafe fn gcm(raw: CK_GCM_PARAMS) -> Result<Parameter<'static>> {
 ///
 /// # Safety
 /// `pSourceData` must be NULL or valid for reads of `ulSourceDataLen` bytes during `'a`.
-unsafe fn oaep<'a>(raw: CK_RSA_PKCS_OAEP_PARAMS) -> Result<OaepParameters<'a>> {
+unsafe fn read_oaep<'a>(raw: CK_RSA_PKCS_OAEP_PARAMS) -> Result<OaepParameters<'a>> {
     // SAFETY: guaranteed by the caller.
     let label = unsafe { slice(raw.pSourceData.cast::<u8>(), raw.ulSourceDataLen, FIELD) }?;
     let label = if raw.pSourceData.is_null() { None } else { Some(label) };
