@@ -51,14 +51,14 @@ pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), FileErr
         return Ok(());
     }
 
-    let cluster = match clusters(content)?.as_mut_slice() {
-        [cluster] => cluster,
+    let entry = match clusters(content)?.as_mut_slice() {
+        [only_entry] => only_entry,
         [] => return Err(FileError::NoCluster),
         _ => return Err(FileError::SeveralClusters),
     };
-    configure(cluster, arguments)?;
+    configure(entry, arguments)?;
     if let Some(addresses) = addresses {
-        let cluster = object(cluster, CLUSTER)?;
+        let cluster = object(entry, CLUSTER)?;
         cluster.insert(String::from("servers"), addresses.map(|address| server(address)).collect());
         // Remove the cluster ID, because the new addresses might belong to a different cluster.
         cluster.remove("cluster_id");

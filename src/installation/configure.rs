@@ -23,6 +23,9 @@ use kmu_hsm::crypto::pem;
 const USAGE: &str =
     "usage: configure [-i 1] (-a IP | -m | --cmu IP | --ssl --pkey FILE --cert FILE)";
 
+/// The JSON Pointer to a file's outermost object.
+const TOP_LEVEL: &str = "";
+
 /// What `configure` was asked to do.
 enum Task {
     /// `-a IP`
@@ -38,9 +41,9 @@ struct ConfigureArgs {
     /// The IP address from `-a` or `--cmu`.
     address: Option<String>,
     /// Whether to rebuild the server list of `cloudhsm_mgmt_util` from the cluster (`-m`, `--cmu`).
-    servers: bool,
+    lists_servers: bool,
     /// Whether to write `address` to `cloudhsm_client.cfg` (`-a`).
-    client: bool,
+    sets_address: bool,
     /// Whether to set the TLS client certificate and its private key (`--ssl`).
     ssl: bool,
     private_key: Option<PathBuf>,
@@ -48,26 +51,32 @@ struct ConfigureArgs {
 }
 
 impl ConfigureArgs {
+    /// Collects the options. [`ConfigureArgs::into_task`] checks that they fit together.
     fn parse(words: &[OsString]) -> Result<Self, ToolError> {
         let mut arguments = Self::default();
         let mut words = words.iter();
         while let Some(word) = words.next() {
-            let mut value = || words.next().ok_or_else(|| ToolError::MissingValue(word.clone()));
+            let mut next_value =
+                || words.next().ok_or_else(|| ToolError::MissingValue(word.clone()));
             match word.to_str() {
                 Some("-a") => {
-                    arguments.address = Some(value()?.to_string_lossy().into_owned());
-                    arguments.client = true;
+                    arguments.address = Some(next_value()?.to_string_lossy().into_owned());
+                    arguments.sets_address = true;
                 }
                 Some("--cmu") => {
-                    arguments.address = Some(value()?.to_string_lossy().into_owned());
-                    arguments.servers = true;
+                    arguments.address = Some(next_value()?.to_string_lossy().into_owned());
+                    arguments.lists_servers = true;
                 }
-                Some("-m") => arguments.servers = true,
+                Some("-m") => arguments.lists_servers = true,
                 Some("--ssl") => arguments.ssl = true,
-                Some("--pkey") => arguments.private_key = Some(value()?.into()),
-                Some("--cert") => arguments.certificate = Some(value()?.into()),
-                Some("-i") if value()? == "1" => {}
-                Some("-i") => return Err(ToolError::UnknownDaemon),
+                Some("--pkey") => arguments.private_key = Some(next_value()?.into()),
+                Some("--cert") => arguments.certificate = Some(next_value()?.into()),
+                Some("-i") => {
+                    // `-i` selects a client daemon, and there is only one.
+                    if next_value()? != "1" {
+                        return Err(ToolError::UnknownDaemon);
+                    }
+                }
                 _ => return Err(ToolError::Usage(USAGE)),
             }
         }
@@ -76,7 +85,7 @@ impl ConfigureArgs {
 
     /// Returns `None` unless the arguments describe exactly one task.
     fn into_task(self) -> Option<Task> {
-        let selected = [self.client, self.servers, self.ssl];
+        let selected = [self.sets_address, self.lists_servers, self.ssl];
         if selected.into_iter().filter(|is_selected| *is_selected).count() != 1 {
             return None;
         }
@@ -87,8 +96,9 @@ impl ConfigureArgs {
                 certificate: self.certificate?,
             })
         } else if self.private_key.is_some() || self.certificate.is_some() {
+            // `--pkey` and `--cert` are valid only with `--ssl`.
             None
-        } else if self.client {
+        } else if self.sets_address {
             self.address.map(Task::SetAddress)
         } else {
             Some(Task::ListServers { first_address: self.address })
@@ -107,30 +117,30 @@ pub fn run(words: &[OsString]) -> Result<(), ToolError> {
 
     let directory = configuration_directory().ok_or(ToolError::NoConfigurationDirectory)?;
     let _lock = manifest::lock(&directory)?;
-    let client = directory.join(DAEMON_FILE);
-    let management = directory.join(config_file::NAME);
+    let client_file = directory.join(DAEMON_FILE);
+    let mgmt_util_file = directory.join(config_file::NAME);
 
-    let updated = |file: &Path| format!("Updating server config in {}\n", file.display());
+    let update_message = |file: &Path| format!("Updating server config in {}\n", file.display());
     let report = match &task {
         Task::SetCertificate { private_key, certificate } => {
-            set_client_certificate(&client, &management, private_key, certificate)?;
-            updated(&client) + &updated(&management)
+            set_client_certificate(&client_file, &mgmt_util_file, private_key, certificate)?;
+            update_message(&client_file) + &update_message(&mgmt_util_file)
         }
         Task::SetAddress(address) => {
-            change(&client, "/server", "hostname", address.as_str().into())?;
-            change(&management, "", "servers", json!([server(address)]))?;
+            set_field(&client_file, "/server", "hostname", address.as_str().into())?;
+            set_field(&mgmt_util_file, TOP_LEVEL, "servers", json!([server(address)]))?;
             configure_client::share_address(&directory, address)?;
-            updated(&client) + &updated(&management)
+            update_message(&client_file) + &update_message(&mgmt_util_file)
         }
         Task::ListServers { first_address: Some(address) } => {
-            change(&management, "", "servers", servers(Some(address))?)?;
-            updated(&management)
+            set_field(&mgmt_util_file, TOP_LEVEL, "servers", server_entries(Some(address))?)?;
+            update_message(&mgmt_util_file)
         }
         Task::ListServers { first_address: None } => {
-            let address = read(&client)?["server"]["hostname"].as_str().map(str::to_owned);
-            let servers = servers(address.as_deref())?;
-            change(&management, "", "servers", servers)?;
-            format!("Updating '{}' from cluster state\n", management.display())
+            let address = read(&client_file)?["server"]["hostname"].as_str().map(str::to_owned);
+            let servers = server_entries(address.as_deref())?;
+            set_field(&mgmt_util_file, TOP_LEVEL, "servers", servers)?;
+            format!("Updating '{}' from cluster state\n", mgmt_util_file.display())
         }
     };
     print(&report).map_err(ToolError::Output)
@@ -138,26 +148,28 @@ pub fn run(words: &[OsString]) -> Result<(), ToolError> {
 
 /// Writes the paths of the TLS client certificate and its private key to both configuration files.
 fn set_client_certificate(
-    client: &Path,
-    management: &Path,
+    client_file: &Path,
+    mgmt_util_file: &Path,
     private_key: &Path,
     certificate: &Path,
 ) -> Result<(), ToolError> {
+    // Load the two files only to validate them.
     ClientCertificate::new(&read_pem(certificate)?, &read_pem(private_key)?)
         .map_err(|error| ToolError::file(certificate, error))?;
-    let files = Map::from_iter([
+    let path_fields = Map::from_iter([
         (String::from("certificate"), absolute_path(certificate)),
         (String::from("pkey"), absolute_path(private_key)),
     ]);
 
-    let malformed = || ToolError::file(management, FileError::InvalidServers);
-    let mut servers = read(management)?.get("servers").cloned().ok_or_else(malformed)?;
+    // `cloudhsm_mgmt_util` has the paths in each server's entry.
+    let malformed = || ToolError::file(mgmt_util_file, FileError::InvalidServers);
+    let mut servers = read(mgmt_util_file)?.get("servers").cloned().ok_or_else(malformed)?;
     for server in servers.as_array_mut().ok_or_else(malformed)? {
-        server.as_object_mut().ok_or_else(malformed)?.extend(files.clone());
+        server.as_object_mut().ok_or_else(malformed)?.extend(path_fields.clone());
     }
 
-    change(client, "", "ssl", files.into())?;
-    change(management, "", "servers", servers)
+    set_field(client_file, TOP_LEVEL, "ssl", path_fields.into())?;
+    set_field(mgmt_util_file, TOP_LEVEL, "servers", servers)
 }
 
 fn read_pem(file: &Path) -> Result<Zeroizing<Vec<u8>>, ToolError> {
@@ -193,7 +205,7 @@ pub fn server(address: &str) -> Value {
 }
 
 /// Returns a server entry for each node of the cluster. `first` overrides the first one's address.
-fn servers(first: Option<&str>) -> Result<Value, ToolError> {
+fn server_entries(first: Option<&str>) -> Result<Value, ToolError> {
     let cluster_file = variable(environment::CLUSTER).map(PathBuf::from);
     let settings =
         read_settings(&Options { cluster_file, find_command, warn, ..Options::default() })
@@ -211,7 +223,7 @@ fn read(file: &Path) -> Result<Value, ToolError> {
 }
 
 /// Sets the field `name` of the object at the JSON Pointer (RFC 6901) `pointer` in a file.
-fn change(file: &Path, pointer: &str, name: &str, value: Value) -> Result<(), ToolError> {
+fn set_field(file: &Path, pointer: &str, name: &str, value: Value) -> Result<(), ToolError> {
     let mut content = read(file)?;
     let Some(Value::Object(object)) = content.pointer_mut(pointer) else {
         return Err(ToolError::file(file, FileError::MissingParent(name.to_owned())));

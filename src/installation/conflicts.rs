@@ -40,32 +40,38 @@ pub fn check_conflicts(root: &Path) -> Result<(), Conflict> {
     Ok(())
 }
 
+/// Fails if a library in `prefix` is the vendor's rather than kmu's.
 fn check_libraries(prefix: &Path, layout: &Layout) -> Result<(), Conflict> {
     // Without a readable manifest, no file counts as installed by kmu.
     let manifest = Manifest::read(prefix).ok().flatten().unwrap_or_default();
     for name in layout.library().all().chain([JCE_LIBRARY]) {
         let Ok(file) = prefix.join(name).canonicalize() else { continue };
-        if !manifest.names().any(|installed| installed == name) && !file.ends_with(library::NAME) {
+        let is_installed_by_kmu = manifest.names().any(|installed| installed == name);
+        let links_to_kmu = file.ends_with(library::NAME);
+        if !is_installed_by_kmu && !links_to_kmu {
             return Err(Conflict::Vendor(prefix.join(name)));
         }
     }
     Ok(())
 }
 
+/// Fails if a tool in `prefix` is the vendor's, or another version of kmu.
+///
 /// `option` is what `kmu install` needs to update the package in `prefix`.
 fn check_tools(prefix: &Path, option: &'static str) -> Result<(), Conflict> {
-    // The tools usually link to one program, which only needs to be run once.
-    let mut checked = files::executable().ok();
+    // The tools usually link to one program, which only needs to be run once. The running
+    // program needs no check at all.
+    let mut last_verified = files::executable().ok();
     for tool in TOOL_NAMES.map(|name| prefix.join("bin").join(name)) {
         let Ok(program) = tool.canonicalize() else { continue };
         // Never run the vendor's program, not even to ask for its version.
         if !program.ends_with(PROGRAM) {
             return Err(Conflict::Vendor(tool));
         }
-        if checked.as_ref() != Some(&program) && !has_this_version(&program) {
+        if last_verified.as_ref() != Some(&program) && !has_this_version(&program) {
             return Err(Conflict::OtherVersion(program, option));
         }
-        checked = Some(program);
+        last_verified = Some(program);
     }
     Ok(())
 }

@@ -36,14 +36,16 @@ pub enum LibraryError {
 /// there is none, the error says how to install it.
 pub fn find(program: &Path) -> Result<PathBuf, LibraryError> {
     let directory = program.parent().unwrap_or(Path::new("/"));
-    let paths = SEARCH_DIRECTORIES.iter().map(|path| directory.join(path).join(NAME));
-    let newest = paths
-        .chain(INSTALLED.map(|path| directory.join(path)))
-        .chain(PYTHON.iter().flat_map(|path| in_wheel(&directory.join(path))))
-        .filter(|file| file.is_file())
-        // A file without a modification time counts as the oldest.
-        .min_by_key(|file| Reverse(file.metadata().and_then(|metadata| metadata.modified()).ok()));
-    newest.and_then(|library| library.canonicalize().ok()).ok_or(LibraryError::Missing)
+    let mut candidates = Vec::from(SEARCH_DIRECTORIES.map(|path| directory.join(path).join(NAME)));
+    candidates.extend(INSTALLED.map(|path| directory.join(path)));
+    candidates.extend(PYTHON.iter().flat_map(|path| in_wheel(&directory.join(path))));
+    candidates.retain(|file| file.is_file());
+
+    // Sort the newest first. A file without a modification time counts as the oldest.
+    let modified = |file: &Path| file.metadata().and_then(|metadata| metadata.modified()).ok();
+    candidates.sort_by_cached_key(|file| Reverse(modified(file)));
+    let newest = candidates.first().ok_or(LibraryError::Missing)?;
+    newest.canonicalize().map_err(|_| LibraryError::Missing)
 }
 
 /// Returns the paths where a Python wheel may have put the library under `libraries`.

@@ -34,6 +34,7 @@ pub fn lock(directory: &Path) -> Result<std::fs::File, ToolError> {
 /// Writes a configuration file in a package's `etc` directory. If kmu installed the file and the
 /// user hasn't modified it, the manifest is updated so that kmu can still remove it.
 pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
+    // Check this first, because writing makes the file look modified.
     let installed = InstalledFile::find(file);
     write_file(file, content, Readers::Unrestricted)?;
 
@@ -56,6 +57,8 @@ struct InstalledFile<'a> {
 }
 
 impl<'a> InstalledFile<'a> {
+    /// Looks up `PREFIX/etc/NAME` in the manifest in `PREFIX`. Returns `None` unless kmu installed
+    /// the file and the user hasn't modified it.
     fn find(file: &'a Path) -> Option<Self> {
         let etc = file.parent()?;
         let prefix = etc.parent()?;
@@ -120,10 +123,10 @@ impl Manifest {
         if metadata(&path)?.is_none() {
             return Ok(FileState::Missing);
         }
-        let Some(known) = self.0.get(name) else { return Ok(FileState::Foreign) };
+        let Some(known_fingerprints) = self.0.get(name) else { return Ok(FileState::Foreign) };
         Ok(match fingerprint(&path) {
-            Some(current) if known.contains(&current) => FileState::Unchanged,
-            Some(current) if known.contains(&format!("{CONFIGURED}{current}")) => {
+            Some(current) if known_fingerprints.contains(&current) => FileState::Unchanged,
+            Some(current) if known_fingerprints.contains(&format!("{CONFIGURED}{current}")) => {
                 FileState::Configured
             }
             _ => FileState::Changed,

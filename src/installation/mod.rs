@@ -27,6 +27,7 @@ use crate::files;
 use crate::shell::warn;
 use configure_client::TOOLS;
 pub use conflicts::{Conflict, check_conflicts, is_installed};
+use file::File;
 pub use file::PROGRAM;
 use layout::{LOGS, Layout, SDK_3_FILES};
 pub use library::LibraryError;
@@ -95,11 +96,15 @@ fn advice(cause: &io::Error) -> &'static str {
 /// Runs `configure`, a `configure-*` tool or the client daemon, depending on the name that kmu was
 /// invoked under. Returns `None` for any other name.
 pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
-    let (name, words) = arguments.split_first()?;
-    let result = match Path::new(name).file_name()?.to_str()? {
+    let (program, words) = arguments.split_first()?;
+    let result = match Path::new(program).file_name()?.to_str()? {
         "configure" => configure::run(words),
         "cloudhsm_client" | "azcloudhsm_client" => daemon::run(words),
-        name => TOOLS.iter().find(|tool| tool.name == name)?.run(arguments),
+        name => {
+            let tool = TOOLS.iter().find(|tool| tool.name == name)?;
+            // These tools use clap, which expects the program's name too.
+            tool.run(arguments)
+        }
     };
 
     if let Err(error) = result {
@@ -128,26 +133,63 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
     let prefix = root.join(layout.prefix);
 
     let program = files::executable().map_err(failed(Path::new("kmu")))?;
-    let content = fs::read(&program).map_err(failed(&program))?;
-    let mut files = layout.files(&content).map_err(failed(&prefix))?;
     let library = library::find(&program);
-    if let Ok(library) = &library {
-        files.extend(layout.library_files(&fs::read(library).map_err(failed(library))?));
-    }
+    let mut files = package_files(&layout, &prefix, &program, library.as_deref().ok())?;
     files.retain(|(name, _)| !unwanted.contains(&name.as_str()));
 
     let names = files.iter().map(|(name, _)| name.as_str());
     refuse_links(root, &layout, names.chain(unwanted.iter().copied()))?;
-    let manifest_path = prefix.join(manifest::NAME);
-    let mut manifest = match Manifest::read(&prefix).map_err(failed(&manifest_path))? {
-        Some(manifest) => manifest,
-        None if manifest_path.symlink_metadata().is_ok() => {
-            return Err(Error::Exists(manifest_path));
-        }
-        None => Manifest::default(),
-    };
+    let mut manifest = manifest_to_update(&prefix)?;
 
+    let mut report = create_files(root, &layout, files, &mut manifest)?;
+    report += &remove_files(&prefix, &manifest, unwanted.iter().copied())?.report;
+
+    match library {
+        Ok(_) => report += &link_for_openssl(root, &layout),
+        Err(reason) => warn(&format_args!("{reason}\nThen run kmu install again.")),
+    }
+    Ok(report)
+}
+
+/// Returns a package's files by name, including copies of kmu's `program` and `library`.
+fn package_files(
+    layout: &Layout,
+    prefix: &Path,
+    program: &Path,
+    library: Option<&Path>,
+) -> Result<Vec<(String, File)>, Error> {
+    let program_bytes = fs::read(program).map_err(failed(program))?;
+    let mut files = layout.files(&program_bytes).map_err(failed(prefix))?;
+    if let Some(library) = library {
+        let library_bytes = fs::read(library).map_err(failed(library))?;
+        files.extend(layout.library_files(&library_bytes));
+    }
+    Ok(files)
+}
+
+/// Returns the manifest of an earlier installation, or an empty one. Fails if some other file has
+/// the manifest's name.
+fn manifest_to_update(prefix: &Path) -> Result<Manifest, Error> {
+    let path = prefix.join(manifest::NAME);
+    match Manifest::read(prefix).map_err(failed(&path))? {
+        Some(manifest) => Ok(manifest),
+        None if path.symlink_metadata().is_ok() => Err(Error::Exists(path)),
+        None => Ok(Manifest::default()),
+    }
+}
+
+/// Creates `files` and lists them in `manifest`, but keeps those that were modified since an
+/// earlier installation. Returns a report.
+fn create_files(
+    root: &Path,
+    layout: &Layout,
+    files: Vec<(String, File)>,
+    manifest: &mut Manifest,
+) -> Result<String, Error> {
+    let prefix = root.join(layout.prefix);
     let mut report = String::new();
+
+    // Check every file before changing anything on disk.
     let mut to_create = Vec::new();
     for (name, file) in files {
         let path = prefix.join(&name);
@@ -161,23 +203,18 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
         }
     }
 
-    create_directories(root, &layout)?;
+    create_directories(root, layout)?;
     // Write the manifest first, so that a failed installation can still be removed.
+    let manifest_path = prefix.join(manifest::NAME);
     manifest.to_file().create(&manifest_path).map_err(failed(&manifest_path))?;
     for (path, file) in to_create {
         file.create(&path).map_err(failed(&path))?;
-        // Writing to a `String` can't fail.
-        let _ = writeln!(report, "created {}", path.display());
-    }
-    remove_files(&prefix, &manifest, unwanted.iter().copied(), &mut report)?;
-
-    match library {
-        Ok(_) => link_for_openssl(root, &layout, &mut report),
-        Err(reason) => warn(&format_args!("{reason}\nThen run kmu install again.")),
+        report += &format!("created {}\n", path.display());
     }
     Ok(report)
 }
 
+/// Creates a package's directories. If the log directory is new, every user may write to it.
 fn create_directories(root: &Path, layout: &Layout) -> Result<(), Error> {
     let prefix = root.join(layout.prefix);
     kmu_cluster_setup::own::check_outside_dev(&prefix).map_err(failed(root))?;
@@ -194,8 +231,9 @@ fn create_directories(root: &Path, layout: &Layout) -> Result<(), Error> {
     Ok(())
 }
 
-/// Creates the links through which OpenSSL finds the library, and adds them to the report.
-fn link_for_openssl(root: &Path, layout: &Layout, report: &mut String) {
+/// Creates the links through which OpenSSL finds the library, and returns a report.
+fn link_for_openssl(root: &Path, layout: &Layout) -> String {
+    let mut report = String::new();
     for link in openssl::links(root, layout.prefix, layout.library()) {
         let path = link.path.display();
         let result = link.create();
@@ -207,6 +245,7 @@ fn link_for_openssl(root: &Path, layout: &Layout, report: &mut String) {
             warn(&format_args!("{path}: {error}; OpenSSL won't find kmu there"));
         }
     }
+    report
 }
 
 /// Finds the PKCS#11 library that was built or installed with this binary.
@@ -234,8 +273,7 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
     let manifest = manifest.ok_or_else(|| Error::NotInstalled(prefix.clone()))?;
     refuse_links(root, &layout, manifest.names())?;
 
-    let mut report = String::new();
-    let all_removed = remove_files(&prefix, &manifest, manifest.names(), &mut report)?;
+    let Removal { mut report, all_removed } = remove_files(&prefix, &manifest, manifest.names())?;
     for link in openssl::links(root, layout.prefix, layout.library()) {
         if link.exists() {
             link.remove(root).map_err(failed(&link.path))?;
@@ -254,24 +292,34 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
             manifest_path.display()
         );
     }
+    remove_empty_directories(&prefix, &layout);
+    Ok(report)
+}
+
+fn remove_empty_directories(prefix: &Path, layout: &Layout) {
+    // Parents are listed before their subdirectories, so go backward.
     for directory in layout.directories.iter().rev() {
         // Keep the directory if it contains other files.
         let _ = fs::remove_dir(prefix.join(directory));
     }
     // Remove the package directory too. This fails harmlessly if it isn't empty.
-    let _ = fs::remove_dir(&prefix);
-    Ok(report)
+    let _ = fs::remove_dir(prefix);
 }
 
-/// Deletes the named files, except those that the user created or modified, and adds each result to
-/// `report`. Returns true if none remain.
+struct Removal {
+    /// A line for each file that was removed or kept.
+    report: String,
+    all_removed: bool,
+}
+
+/// Deletes the named files, except those that the user created or modified.
 fn remove_files<'a>(
     prefix: &Path,
     manifest: &Manifest,
     names: impl Iterator<Item = &'a str>,
-    report: &mut String,
-) -> Result<bool, Error> {
-    let mut are_gone = true;
+) -> Result<Removal, Error> {
+    let mut report = String::new();
+    let mut all_removed = true;
     for name in names {
         let path = prefix.join(name);
         match manifest.state(prefix, name).map_err(failed(&path))? {
@@ -282,12 +330,12 @@ fn remove_files<'a>(
                 let _ = writeln!(report, "removed {}", path.display());
             }
             FileState::Changed | FileState::Foreign => {
-                *report += &kept_file_line(&path);
-                are_gone = false;
+                report += &kept_file_line(&path);
+                all_removed = false;
             }
         }
     }
-    Ok(are_gone)
+    Ok(Removal { report, all_removed })
 }
 
 /// Rejects files with a symbolic link among their parent directories. The root itself may be a

@@ -33,9 +33,9 @@ pub struct ModuleLink {
 /// Returns the symbolic links through which OpenSSL finds `library`. If `root` has no OpenSSL, the
 /// host's directory layout is used.
 pub fn links(root: &Path, prefix: &str, library: &LibraryNames) -> Vec<ModuleLink> {
-    let mut directories = directories(root);
+    let mut directories = module_directories(root);
     if directories.is_empty() {
-        directories = self::directories(Path::new("/"));
+        directories = module_directories(Path::new("/"));
     }
 
     let mut links = Vec::new();
@@ -72,21 +72,30 @@ fn resolve(directory: &Path) -> Option<PathBuf> {
 }
 
 /// Returns OpenSSL's module directories, relative to `root`.
-fn directories(root: &Path) -> Vec<PathBuf> {
+fn module_directories(root: &Path) -> Vec<PathBuf> {
     let mut directories = Vec::new();
-    for libraries in LIBRARIES.map(PathBuf::from) {
-        // Most of these directories exist only on some systems.
-        let entries = std::fs::read_dir(root.join(&libraries)).into_iter().flatten().flatten();
-        let subdirectories = entries.map(|entry| libraries.join(entry.file_name()));
-        for parent in subdirectories.chain([libraries.clone()]) {
-            for modules in MODULES {
-                if modules.iter().any(|module| root.join(&parent).join(module).is_dir()) {
-                    directories.extend(modules.iter().map(|module| parent.join(module)));
-                }
+    for parent in library_directories(root) {
+        // If one directory of an OpenSSL version exists, use all of that version's directories.
+        for names in MODULES {
+            if names.iter().any(|name| root.join(&parent).join(name).is_dir()) {
+                directories.extend(names.iter().map(|name| parent.join(name)));
             }
         }
     }
     directories.sort();
+    directories
+}
+
+/// Returns the paths in [`LIBRARIES`] and those directly below them, relative to `root`.
+fn library_directories(root: &Path) -> Vec<PathBuf> {
+    let mut directories = Vec::new();
+    for directory in LIBRARIES.map(PathBuf::from) {
+        // Most of these directories exist only on some systems.
+        if let Ok(entries) = std::fs::read_dir(root.join(&directory)) {
+            directories.extend(entries.flatten().map(|entry| directory.join(entry.file_name())));
+        }
+        directories.push(directory);
+    }
     directories
 }
 
