@@ -32,11 +32,13 @@ pub enum LineKind {
 }
 
 impl LineKind {
+    /// Classifies a line by how it starts. A leading backslash escapes a line of output.
     pub fn classify(line: &str) -> Self {
         if let Some(output) = line.strip_prefix('\\') {
             return Self::Output(output.to_owned());
         }
         if let Some(comment) = line.strip_prefix('#') {
+            // An ordinary comment has no name.
             let (name, value) = parse_setting(comment).unwrap_or(("", comment));
             return Self::Comment(name.to_owned(), value.to_owned());
         }

@@ -29,13 +29,14 @@ impl Lookalike {
             return None;
         }
 
-        let typed = as_typed(line);
-        let typed = typed.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}');
-        if typed.starts_with('#') || is_setting_without_hash(typed) {
+        // Undo a word processor's substitutions, and skip indentation and byte order marks.
+        let plain = as_typed(line);
+        let plain = plain.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}');
+        if plain.starts_with('#') || is_setting_without_hash(plain) {
             Some(Self::SettingOrComment)
-        } else if typed.starts_with('$') {
+        } else if plain.starts_with('$') {
             Some(Self::Inspection)
-        } else if prompt::strip_any_prompt(line).is_some() || is_misspelled_prompt(typed) {
+        } else if prompt::strip_any_prompt(line).is_some() || is_misspelled_prompt(plain) {
             Some(Self::Command)
         } else {
             None
@@ -48,16 +49,17 @@ impl Lookalike {
 pub fn conflict_markers(lines: &[String]) -> BTreeSet<usize> {
     let mut complete = BTreeSet::new();
     // The markers of the current conflict: its opening marker, followed by any separators.
-    let mut open = Vec::new();
+    let mut current_conflict = Vec::new();
     for (index, line) in lines.iter().enumerate() {
         // Git and Jujutsu (jj) separate the sections of a conflict with these characters.
         let is_separator = || "=|%+-".chars().any(|symbol| is_marker(line, symbol));
+        let has_separator = current_conflict.len() > 1;
         if is_marker(line, '<') {
-            open = vec![index];
-        } else if !open.is_empty() && is_separator() {
-            open.push(index);
-        } else if open.len() > 1 && is_marker(line, '>') {
-            complete.extend(open.drain(..));
+            current_conflict = vec![index];
+        } else if !current_conflict.is_empty() && is_separator() {
+            current_conflict.push(index);
+        } else if has_separator && is_marker(line, '>') {
+            complete.extend(current_conflict.drain(..));
             complete.insert(index);
         }
     }

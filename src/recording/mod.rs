@@ -149,29 +149,37 @@ impl Recording {
 
         let (encoding, byte_order_mark) = Encoding::detect(bytes);
         let mut recording = Self { encoding, byte_order_mark, ..Self::default() };
-        recording.lines.reserve_exact(count);
-
-        // Decoding changes nothing but a lone CR, which it turns into LF. To detect that, encode
-        // each line again and compare it with the original bytes.
-        let mut encoded = byte_order_mark.to_vec();
-        for (decoded, line) in split_lines(&text).zip(1..=count) {
-            let decoded = std::str::from_utf8(decoded).map_err(|_| Error::NotUtf8 { line })?;
-            let start = encoded.len();
-            encoding.encode(decoded, &mut encoded);
-            let was_converted = !bytes[start..].starts_with(&encoded[start..]);
-
-            let (content, mut end) = LineEnd::split_off(decoded);
-            if was_converted && end == Some(LineEnd::Lf) {
-                end = Some(LineEnd::Cr);
-            }
-            if let Some(control) = line::control_character(content) {
-                return Err(Error::ControlCharacter { line, code: control.into() });
-            }
-            recording.lines.push(content.to_owned());
-            recording.ends.push(end);
-        }
-        recording.tail = bytes[encoded.len()..].to_vec();
+        recording.read_lines(&text, count, bytes)?;
         Ok(recording)
+    }
+
+    /// Reads the first `count` lines of `text`, which is the `original` file decoded to UTF-8. The
+    /// rest of the file is kept as it is, in `self.tail`.
+    fn read_lines(&mut self, text: &[u8], count: usize, original: &[u8]) -> Result<(), Error> {
+        self.lines.reserve_exact(count);
+        let mut offset = self.byte_order_mark.len();
+        let mut encoded = Vec::new();
+        for (bytes, number) in split_lines(text).zip(1..=count) {
+            let line = std::str::from_utf8(bytes).map_err(|_| Error::NotUtf8 { line: number })?;
+            let (content, mut ending) = LineEnd::split_off(line);
+            if let Some(control) = line::control_character(content) {
+                return Err(Error::ControlCharacter { line: number, code: control.into() });
+            }
+
+            // Decoding changes nothing but a lone CR, which it turns into LF. To detect that,
+            // encode the line again and compare it with the original bytes.
+            encoded.clear();
+            self.encoding.encode(line, &mut encoded);
+            if ending == Some(LineEnd::Lf) && !original[offset..].starts_with(&encoded) {
+                ending = Some(LineEnd::Cr);
+            }
+            offset += encoded.len();
+
+            self.lines.push(content.to_owned());
+            self.ends.push(ending);
+        }
+        self.tail = original[offset..].to_vec();
+        Ok(())
     }
 
     pub fn to_bytes(&self) -> Vec<u8> {
@@ -198,6 +206,7 @@ impl Recording {
         self.ends.last() == Some(&None)
     }
 
+    /// Fails if a marker shows that `kmu record` didn't finish writing the recording.
     fn check_finished(&self) -> Result<(), Error> {
         let find = |marker: &str| self.lines.iter().position(|line| line == marker);
         if let Some(index) = find(line::UNFINISHED) {
@@ -211,21 +220,24 @@ impl Recording {
         Ok(())
     }
 
+    /// Returns the contents of a file with these `lines`, in this recording's encoding and with its
+    /// line endings.
     fn encode<'a>(&self, lines: impl Iterator<Item = EditedLine<'a>>) -> Vec<u8> {
         let mut bytes = self.byte_order_mark.to_vec();
-        let last_end = self.ends.iter().rev().find_map(|end| *end).unwrap_or(LineEnd::Lf);
+        let default_end = self.ends.iter().rev().find_map(|end| *end).unwrap_or(LineEnd::Lf);
 
         // The original line whose place, and therefore whose ending, a new line takes.
-        let mut position = 0;
+        let mut next_original = 0;
         let mut lines = lines.peekable();
         while let Some(edited) = lines.next() {
             let (text, end) = match edited {
                 EditedLine::Kept(index) => {
-                    position = index + 1;
+                    next_original = index + 1;
                     (self.lines[index].as_str().into(), self.ends[index])
                 }
                 EditedLine::Output(text) => {
-                    (line::escaped(text), self.ends.get(position).copied().flatten())
+                    let inherited_end = self.ends.get(next_original).copied().flatten();
+                    (line::escaped(text), inherited_end)
                 }
             };
             self.encoding.encode(&text, &mut bytes);
@@ -237,7 +249,7 @@ impl Recording {
             if let Some(end) = end {
                 self.encoding.encode(end.as_str(), &mut bytes);
             } else if !omits_line_end {
-                self.encoding.encode(last_end.as_str(), &mut bytes);
+                self.encoding.encode(default_end.as_str(), &mut bytes);
             }
         }
         bytes.extend(&self.tail);
