@@ -36,6 +36,7 @@ impl Cleanup {
     }
 }
 
+/// Deletes the scratch directory when a signal is about to end the process.
 fn clean_up(signal: i32) {
     let mut cleanup = lock();
     drop(cleanup.directory.take());

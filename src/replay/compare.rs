@@ -63,17 +63,17 @@ pub fn compare_step(
     modes: &MatchModes,
     roles: &mut RoleMap,
 ) -> Vec<Hunk> {
-    let is_trimmed = modes.mode_for(Item::Layout) == MatchMode::Trimmed;
-    let printed_empty = trailing_empty_lines(printed);
+    let is_layout_lenient = modes.mode_for(Item::Layout) == MatchMode::Trimmed;
+    let expected_lines = step.trimmed(trailing_empty_lines(printed));
     let Abridged { lines: expected, indexes, mut surplus } =
-        abridged(step.trimmed(printed_empty), printed.len(), modes);
-    if is_trimmed && step.is_last() {
+        abridged(expected_lines, printed.len(), modes);
+    if is_layout_lenient && step.is_last() {
         // Tolerate missing empty lines at the end of the file, because editors strip them.
-        let stripped = printed_empty.saturating_sub(trailing_empty_lines(&expected));
-        printed = &printed[..printed.len() - stripped];
+        printed = without_extra_empty_lines(printed, &expected);
     }
 
-    let is_optional = |index: &usize| is_trimmed && step.around_comments.contains(index);
+    // The empty lines around a comment needn't be printed.
+    let is_optional = |index: &usize| is_layout_lenient && step.around_comments.contains(index);
     let mut hunks = Vec::new();
     for hunk in compare(&expected, printed, modes, roles) {
         match hunk.renumbered(&indexes) {
@@ -82,11 +82,18 @@ pub fn compare_step(
         }
     }
 
+    // Expected lines that were too many to compare count as missing.
     surplus.retain(|index| !is_optional(index));
     if !surplus.is_empty() {
         hunks.push(Hunk::Missing(surplus));
     }
     hunks
+}
+
+/// Shortens `printed` so that it ends with no more empty lines than `expected` does.
+fn without_extra_empty_lines<'a>(printed: &'a [String], expected: &[String]) -> &'a [String] {
+    let extra = trailing_empty_lines(printed).saturating_sub(trailing_empty_lines(expected));
+    &printed[..printed.len() - extra]
 }
 
 fn trailing_empty_lines(lines: &[String]) -> usize {
@@ -108,8 +115,10 @@ fn compare(
     modes: &MatchModes,
     roles: &mut RoleMap,
 ) -> Vec<Hunk> {
+    // Accept the known errors in recordings from earlier kmu versions.
     let printed = &corrections::undo(printed, expected);
     let expected_segments = tokenize(expected, modes);
+    // Don't tokenize the same text twice.
     let printed_segments =
         if printed == expected { expected_segments.clone() } else { tokenize(printed, modes) };
 
@@ -145,6 +154,7 @@ fn align<'a>(
             continue;
         }
 
+        // The fixed text is equal, but the values must fit too.
         for (old, new) in old_segments.iter().zip(new_segments) {
             if shape::are_alike(old.key_length, new.key_length) && bind(old, new, roles) {
                 alignments.push(Alignment::Same(old));
@@ -170,6 +180,7 @@ fn bind(expected: &Segment, printed: &Segment, roles: &mut RoleMap) -> bool {
         if recorded.strict {
             strict_pairs.push((recorded.item, recorded.text.as_str(), actual.text.as_str()));
         } else {
+            // For these values, a conflict isn't a mismatch.
             roles.bind(recorded.item, &recorded.text, &actual.text);
         }
     }

@@ -15,12 +15,16 @@ const ADDED_FLAG: &str = "-wrap_with_trusted";
 pub fn undo(printed: &[String], expected: &[String]) -> Vec<String> {
     let mut lines = Vec::new();
     for line in printed {
+        // Drop the help line of a flag that the recording doesn't know yet.
         let shows_added_flag = line.trim_start().trim_start_matches('[').starts_with(ADDED_FLAG);
         if shows_added_flag && !contains(expected, ADDED_FLAG) {
             continue;
         }
-        match REPLACED.iter().find(|(new, old)| line.contains(new) && contains(expected, old)) {
-            Some((new, old)) => lines.push(line.replace(new, old)),
+        match REPLACED
+            .iter()
+            .find(|(correct, mistaken)| line.contains(correct) && contains(expected, mistaken))
+        {
+            Some((correct, mistaken)) => lines.push(line.replace(correct, mistaken)),
             None => lines.push(line.clone()),
         }
     }

@@ -35,7 +35,8 @@ pub enum Row<'a> {
 }
 
 impl Difference {
-    fn at(step: &ReplayStep, recording: &Recording) -> Self {
+    /// Starts a diff for `step`, with no rows yet.
+    fn for_step(step: &ReplayStep, recording: &Recording) -> Self {
         let action_line = match step.action_index() {
             Some(index) => recording.lines()[index].trim(),
             None => "",
@@ -43,6 +44,7 @@ impl Difference {
         let mut mask = TranscriptMask::default();
         let title = mask.apply(action_line);
         Self {
+            // The output before the first prompt is a step on line 0.
             line: step.line.max(1),
             title,
             offset: step.line,
@@ -89,7 +91,7 @@ pub fn differences(recording: &Recording, plan: &Plan, results: &[StepResult]) -
         if !has_differences(&result.hunks) {
             continue;
         }
-        let mut difference = Difference::at(step, recording);
+        let mut difference = Difference::for_step(step, recording);
         for row in rows(step, &result.hunks) {
             match row {
                 Row::Kept(at) => difference.push(ChangeTag::Equal, &recording.lines()[at]),
@@ -115,7 +117,7 @@ pub fn edits(
         let before = lines_of(old_step, old);
         let after = lines_of(new_step, new);
         if before != after {
-            differences.push(Difference::at(old_step, old).with_changes(&before, &after));
+            differences.push(Difference::for_step(old_step, old).with_changes(&before, &after));
         }
     }
     differences
@@ -148,8 +150,8 @@ pub fn rows<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<Row<'a>> {
 
     let mut rows = Vec::new();
     for at in step.region.clone() {
-        while let Some((_, line)) = added.next_if(|(before, _)| *before <= at) {
-            rows.push(Row::Added(line));
+        while let Some(line) = added.next_if(|line| line.goes_before <= at) {
+            rows.push(Row::Added(line.text));
         }
         rows.push(if missing.binary_search(&at).is_ok() {
             Row::Missing(at)
@@ -157,21 +159,29 @@ pub fn rows<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<Row<'a>> {
             Row::Kept(at)
         });
     }
-    rows.extend(added.map(|(_, line)| Row::Added(line)));
+    rows.extend(added.map(|line| Row::Added(line.text)));
     rows
 }
 
+struct AddedLine<'a> {
+    text: &'a str,
+    /// The index of the recorded line that follows it.
+    goes_before: usize,
+}
+
 /// Returns each added line with the index of the recorded line that it goes before.
-fn place_added_lines<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<(usize, &'a str)> {
+fn place_added_lines<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<AddedLine<'a>> {
     let mut added = Vec::new();
-    let mut next = step.region.start;
+    let mut next_index = step.region.start;
     for hunk in hunks {
         match hunk {
-            Hunk::Added(lines) => added.extend(lines.iter().map(|line| (next, line.as_str()))),
-            // Hunks can be out of order with `# free: node-order`, so `next` may only grow.
+            Hunk::Added(lines) => {
+                added.extend(lines.iter().map(|text| AddedLine { text, goes_before: next_index }))
+            }
+            // Hunks can be out of order with `# free: node-order`, so `next_index` may only grow.
             Hunk::Same(indexes) | Hunk::Missing(indexes) => {
                 for index in indexes {
-                    next = next.max(index + 1);
+                    next_index = next_index.max(index + 1);
                 }
             }
         }

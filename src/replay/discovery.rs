@@ -30,11 +30,13 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
     let mut candidates = Vec::new();
     search(path, &mut HashSet::new(), &mut candidates);
 
+    // Not every `*.txt` file is a recording: some are the input files of other recordings.
     let survey = Survey::of(&candidates, options);
     let mut actions = Vec::new();
-    for (file, action) in candidates {
-        if matches!(action, Action::Fail(_)) {
-            actions.push((file, action));
+    for (file, search_result) in candidates {
+        let is_unreadable_directory = matches!(search_result, Action::Fail(_));
+        if is_unreadable_directory {
+            actions.push((file, search_result));
         } else if let Some(action) = survey.action_for(&file) {
             actions.push((file, action));
         }
@@ -58,6 +60,7 @@ struct Survey {
 }
 
 impl Survey {
+    /// Finds out which of the files are recordings, and which files those read.
     fn of(candidates: &[(PathBuf, Action)], options: &ReplayOptions) -> Self {
         let mut recordings = HashSet::new();
         let mut readers = HashMap::new();
@@ -74,9 +77,10 @@ impl Survey {
         Self { recordings, readers, junit }
     }
 
-    /// Returns `None` for a file that isn't meant to be a recording.
+    /// Decides whether to replay or skip a file. Returns `None` if it isn't meant as a recording.
     fn action_for(&self, file: &Path) -> Option<Action> {
         let resolved = file.canonicalize().ok();
+        // The recording that has this file as an input, if any.
         let reader = resolved.as_ref().and_then(|file| self.readers.get(file));
 
         if !self.recordings.contains(file) {

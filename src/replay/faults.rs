@@ -28,9 +28,11 @@ pub struct UntriggeredFaults {
 }
 
 impl InjectedFaults {
+    /// Returns a warning for each fault that the cluster didn't trigger during a replay that took
+    /// `elapsed` on its clock.
     pub fn untriggered_in(&self, opened: &Opened, elapsed: Milliseconds) -> UntriggeredFaults {
         let all_faults = [&self.faults[..], &self.shared].concat();
-        let (indexes, cluster_file_faults) = untriggered(
+        let (untriggered_indexes, cluster_file_faults) = untriggered(
             &all_faults,
             opened.cluster.unused_faults(),
             &opened.settings.nodes,
@@ -39,12 +41,13 @@ impl InjectedFaults {
 
         let advice = "was never triggered; correct it or remove it";
         let mut result = UntriggeredFaults::default();
-        for index in indexes {
+        for index in untriggered_indexes {
             // The shared faults come last, and aren't reported.
             let Some(fault) = self.faults.get(index) else { continue };
             if let Some(line) = self.lines[index] {
                 result.warnings.push(Diagnostic::at(line, format!("the fault {fault:?} {advice}")));
             } else {
+                // A fault without a line in the recording came from a `--fault` option.
                 result.unused_options.push(index);
                 result.warnings.push(Diagnostic::without_line(unused_fault_warning(fault)));
             }

@@ -38,17 +38,32 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
     // Write `--profile` even if it is the default, because the program name or environment may
     // select another one at replay time. The exception is a cluster file that couldn't be parsed,
     // since it may set the profile itself.
-    if cluster_table.is_some() || session.cluster.is_none() {
+    let has_unparsed_file = session.cluster.is_some() && cluster_table.is_none();
+    if !has_unparsed_file {
         session.profile = Some(session.profile.or(session.program_profile).unwrap_or_default());
     }
 
+    let text = setting_lines(&session, cluster_table, is_new);
+    let source_files = [session.cluster, session.faults].into_iter().flatten();
+    let sources = source_files.filter(|file| !is_special_file(file)).collect();
+    let is_seeded = session.seed.is_some();
+    let replay = Replay { is_new, is_seeded, created_handles, has_varying_values };
+    Header { text, sources, replay }
+}
+
+/// Formats the settings at the top of a recording. `cluster_table` is the parsed cluster file.
+fn setting_lines(
+    session: &SessionOptions,
+    cluster_table: Option<Table>,
+    is_new_cluster: bool,
+) -> String {
     let mut text = String::new();
-    let options = option_words(&session);
+    let options = option_words(session);
     if !options.is_empty() {
         text += &setting("kmu", &options.join(" "));
     }
-    if is_new {
-        text += &setting("exact", &repeatable_items(&session));
+    if is_new_cluster {
+        text += &setting("exact", &repeatable_items(session));
     }
     if let Some(file) = &session.cluster {
         match cluster_table {
@@ -56,13 +71,9 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
             None => text += &unembedded_file_comment(file, "--cluster"),
         }
     }
-    text += &fault_lines(&session);
+    text += &fault_lines(session);
 
-    let sources = [session.cluster, session.faults].into_iter().flatten();
-    let sources = sources.filter(|file| !is_special_file(file)).collect();
-    let is_seeded = session.seed.is_some();
-    let replay = Replay { is_new, is_seeded, created_handles, has_varying_values };
-    Header { text, sources, replay }
+    text
 }
 
 /// If the nodes have timers, switches to the virtual clock, or warns if that isn't possible.
@@ -140,12 +151,13 @@ fn has_virtual_clock(session: &SessionOptions) -> bool {
     }
 }
 
+/// Whether any node of the cluster has a timer or a delay.
 fn depends_on_time(cluster: &Options) -> bool {
     // Skip pipes. Reading one here would consume its contents before the cluster is opened.
-    let regular = |file: &Option<PathBuf>| file.clone().filter(|file| file.is_file());
+    let if_regular_file = |file: &Option<PathBuf>| file.clone().filter(|file| file.is_file());
     let options = Options {
-        cluster_file: regular(&cluster.cluster_file),
-        faults_file: regular(&cluster.faults_file),
+        cluster_file: if_regular_file(&cluster.cluster_file),
+        faults_file: if_regular_file(&cluster.faults_file),
         ..cluster.clone()
     };
 
@@ -185,25 +197,32 @@ fn cluster_lines(mut table: Table, directory: &Path) -> String {
     let users = table.get_mut("user").and_then(Value::as_array_mut).into_iter().flatten();
     for (user, id) in users.filter_map(Value::as_table_mut).zip(1..) {
         user.insert(String::from("password"), MASK.into());
-        if let Some(Value::String(file)) = user.get_mut("quorum_public_key") {
-            let path = directory.join(&*file);
-            *file = format!("quorum-key-{id}.pem");
-            if let Some(key) = public_key(&path) {
-                key_lines +=
-                    &setting("hex", &format!("{file} {}", hexadecimal::encode(key.as_bytes())));
-            } else if is_special_file(&path) {
-                warn_of_replay(&format_args!(
-                    "the quorum_public_key {} isn't a regular file; save the key to one and record \
-                     again",
-                    path.display()
-                ));
-            }
+        if let Some(Value::String(key_file)) = user.get_mut("quorum_public_key") {
+            // Point the user at the embedded copy of the key.
+            let original_path = directory.join(&*key_file);
+            *key_file = format!("quorum-key-{id}.pem");
+            key_lines += &embedded_key_line(&original_path, key_file);
         }
     }
 
     let text = table.to_string();
     let lines = text.lines().filter(|line| !line.is_empty());
     lines.map(|line| setting("cluster", line)).collect::<String>() + &key_lines
+}
+
+/// Returns the `# hex:` line that recreates the public key at `path` as the file `name`, or an
+/// empty string if the key can't be read.
+fn embedded_key_line(path: &Path, name: &str) -> String {
+    if let Some(key) = public_key(path) {
+        return setting("hex", &format!("{name} {}", hexadecimal::encode(key.as_bytes())));
+    }
+    if is_special_file(path) {
+        warn_of_replay(&format_args!(
+            "the quorum_public_key {} isn't a regular file; save the key to one and record again",
+            path.display()
+        ));
+    }
+    String::new()
 }
 
 /// Reads a public key file and re-encodes the key as PEM, so that the file's other contents stay

@@ -41,13 +41,14 @@ type Failure<'a> = (&'a ReplayStep, &'a StepResult);
 
 /// Returns hints for a failed replay. A hint may span several lines.
 pub fn hints(recording: &Recording, plan: &Plan, playback: &Playback) -> Vec<String> {
-    let failures: Vec<Failure<'_>> = playback
+    let first_failures: Vec<Failure<'_>> = playback
         .results(plan)
         .filter(|(_, result)| has_differences(&result.hunks))
         .take(MAX_EXAMINED_FAILURES)
         .collect();
-    let failures = || failures.iter().copied();
+    let failures = || first_failures.iter().copied();
 
+    // Give each kind of hint once, for the first failure that it explains.
     let login_hint = failures()
         .find_map(|failure| failed_login(failure, plan, &playback.users))
         .or_else(|| failures().find_map(|failure| missing_login(failure, plan, &playback.users)));
@@ -102,6 +103,7 @@ fn is_command_without_prompt(line: &str) -> bool {
         return false;
     }
     let mut words = line.split_whitespace().peekable();
+    // Skip a prompt that lacks its colon.
     words.next_if(|word| word.eq_ignore_ascii_case("command"));
     let Some(name) = words.next() else { return false };
 
@@ -154,6 +156,7 @@ fn pasted_character((step, result): Failure<'_>, recording: &Recording) -> Optio
     lines.find_map(|at| describe_line(recording.lines().get(at)?, at + 1))
 }
 
+/// Suggests a fix for a command that couldn't read a file.
 fn missing_file((step, result): Failure<'_>) -> Option<String> {
     let mut added = result.hunks.iter().flat_map(Hunk::added);
     if !added.any(|line| OutputFormat::is_unreadable_file_error(line)) {
@@ -171,39 +174,44 @@ fn program((step, _): Failure<'_>) -> Option<String> {
     program_hint(&split(line).ok()?).map(|hint| Diagnostic::at(step.line, hint).to_string())
 }
 
+/// Suggests a `# before:` login for a command that unexpectedly failed for lack of one.
 fn missing_login(
     (step, result): Failure<'_>,
     plan: &Plan,
     users: &[InitialUser],
 ) -> Option<String> {
-    let code = ReturnCode::NOT_LOGGED_IN;
-    if result.outcome != Some(LineOutcome::Ran(code)) || step.expects(&code.text()) {
+    let not_logged_in = ReturnCode::NOT_LOGGED_IN;
+    if result.outcome != Some(LineOutcome::Ran(not_logged_in))
+        || step.expects(&not_logged_in.text())
+    {
         return None;
     }
 
-    let line = if plan.mgmt_util.is_some() {
+    let login_setting = if plan.mgmt_util.is_some() {
         officer_login(users.iter().find(|user| is_officer(user))?)
     } else {
         let user = users.iter().find(|user| user.user_type == UserType::CryptoUser)?;
         let password = user.published_password().unwrap_or(MASK);
         format!("before: loginHSM -u CU -s {} -p {password}", quoted(&user.name))
     };
-    Some(suggest_settings("no user is logged in", &[line]))
+    Some(suggest_settings("no user is logged in", &[login_setting]))
 }
 
 /// Suggests a fix for a login that succeeded in the recording but failed in the replay.
 fn failed_login((step, result): Failure<'_>, plan: &Plan, users: &[InitialUser]) -> Option<String> {
     let StepAction::Command(line) = &step.action else { return None };
-    let RecordedLogin { user_type, name, password } = match plan.mgmt_util {
+    let login = match plan.mgmt_util {
         Some(_) => mgmt_input::login(line, step),
         None => input::login(line, step),
-    }?;
+    };
+    let RecordedLogin { user_type, name, password } = login?;
     let Some(LineOutcome::Ran(code)) = result.outcome else { return None };
     let is_masked = password.is_none_or(|password| *password == MASK);
 
     let is_initial_user = users.iter().any(|user| user.name.eq_ignore_ascii_case(&name));
     let reports_unknown_user =
         [ReturnCode::UNKNOWN_USER, ReturnCode::UNKNOWN_USER_NAME].contains(&code);
+    // Words that are joined by tabs or no-break spaces may include the password.
     let may_reveal_password = is_joined(&name) || is_joined(&user_type);
     if reports_unknown_user && !is_initial_user && !may_reveal_password {
         let mut reason = format!("the cluster has no user {name}");
@@ -226,6 +234,7 @@ fn failed_login((step, result): Failure<'_>, plan: &Plan, users: &[InitialUser])
 /// Returns the settings that create a user: commands if an officer's password is public, or else a
 /// cluster file entry.
 fn settings_for_new_user(user_type: &str, name: &str, users: &[InitialUser]) -> Vec<String> {
+    // `createUser` doesn't accept the type PCO (primary crypto officer).
     let user_type = if user_type == "PCO" { "CO" } else { user_type };
     let officer = users.iter().find(|user| is_officer(user) && user.published_password().is_some());
     if let Some(officer) = officer {

@@ -71,22 +71,22 @@ impl CommandInput {
     ) -> Result<Self, InputError> {
         let shown = rewritten_line(line, recorded, words).to_string();
 
-        let mut words = words.to_vec();
+        let mut sent_words = words.to_vec();
         if let Some((index, password)) = unmasked {
-            words[index] = password;
+            sent_words[index] = password;
         }
-        let line = rewritten_line(line, recorded, &words);
+        let sent_line = rewritten_line(line, recorded, &sent_words);
 
         // A line break would end the command early, and the shell would read the rest as another
         // command or as the response to a prompt.
-        if line.contains(['\r', '\n']) {
+        if sent_line.contains(['\r', '\n']) {
             return Err(InputError::LineBreak);
         }
         // Make sure that the quoting round-trips.
-        if words::split(&line).as_ref() != Ok(&words) {
+        if words::split(&sent_line).as_ref() != Ok(&sent_words) {
             return Err(InputError::MixedQuotes);
         }
-        Ok(Self { line, shown, passwords })
+        Ok(Self { line: sent_line, shown, passwords })
     }
 }
 
@@ -126,6 +126,7 @@ pub fn command_input(
         } else if declaration.name == "-kcv"
             && let Some(actual) = changed_check_value(value, roles)
         {
+            // Like a handle, a key check value can differ from the recorded one.
             words[at] = word(actual);
         }
     }
@@ -186,20 +187,23 @@ pub fn derives_key_from_mask(line: &str) -> bool {
 /// expected output. An answer normally follows the prompt on the same line. If not, it is the next
 /// nonblank line.
 pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
+    let no_input_error = output.render(&Reply::UnreadableInput);
     let mut answers = String::new();
     let mut awaits_answer = false;
     for (_, line) in &step.expected {
-        let answer = match line.split_once(Question::Boolean.prompt()) {
-            Some((_, answer)) => answer,
-            None if !awaits_answer => continue,
-            None if line.trim() == output.render(&Reply::UnreadableInput).trim() => {
-                // The empty line before this error is part of the error message, but the previous
-                // iteration took it for an answer. Remove it.
-                answers.pop();
-                break;
-            }
-            None => line,
+        let answer = if let Some((_, after_prompt)) = line.split_once(Question::Boolean.prompt()) {
+            after_prompt
+        } else if !awaits_answer {
+            continue;
+        } else if line.trim() == no_input_error.trim() {
+            // This error message starts with an empty line, which was taken for an answer.
+            answers.pop();
+            break;
+        } else {
+            line
         };
+
+        // A blank answer is input too, but the tool then keeps waiting.
         awaits_answer = !Question::Boolean.is_answered_by(answer);
         answers.push_str(answer);
         answers.push('\n');

@@ -99,6 +99,7 @@ impl MatchModes {
         Ok(())
     }
 
+    /// Sets the comparison mode of the item called `name`.
     fn set_one(&mut self, name: &str, mode: MatchMode) -> Result<(), SettingError> {
         let names = ITEMS.map(|(_, name, _)| name);
         let Some(index) = names.iter().position(|known| *known == name) else {
@@ -109,7 +110,8 @@ impl MatchModes {
         };
 
         let (item, ..) = ITEMS[index];
-        if mode == ByRole && matches!(item, Item::NodeOrder | Item::NodeCount | Item::Layout) {
+        let has_values_to_map = !matches!(item, Item::NodeOrder | Item::NodeCount | Item::Layout);
+        if mode == ByRole && !has_values_to_map {
             return Err(SettingError::ItemWithoutRole(name.to_owned()));
         }
         self.0[index] = mode;

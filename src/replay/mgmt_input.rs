@@ -54,26 +54,36 @@ impl Passwords {
             words[at] = Word::new(handle(&recorded[at], roles));
         }
 
-        let name = match command.position(ValueKind::UserName, arguments) {
+        let user_name = match command.position(ValueKind::UserName, arguments) {
             Some(at) if command.takes_password() => arguments[at].to_lowercase(),
+            // There is no password to fill in.
             _ => return CommandInput::new(line, &recorded, &words, None, Vec::new()),
         };
-        let password = if command.operation != Operation::Login {
-            self.changing = Some(name);
-            word(MASK)
-        } else if step.shows_refused_login() && !step.expects(SUCCEEDED) {
-            word(WRONG_PASSWORD)
-        } else {
-            self.password_for(&name)
-        };
-
-        let prompted = prompted(step, &password);
+        let password = self.choose_password(command.operation, user_name, step);
+        let prompted = prompt_responses(step, &password);
         let unmasked = match command.password_in(arguments) {
             // Unlike `arguments`, `words` starts with the command's name.
             Some(at) if *arguments[at] == MASK => Some((at + 1, password)),
             _ => None,
         };
         CommandInput::new(line, &recorded, &words, unmasked, prompted)
+    }
+
+    /// Returns the password to send where the recording hides it.
+    fn choose_password(
+        &mut self,
+        operation: Operation,
+        user_name: String,
+        step: &ReplayStep,
+    ) -> Word {
+        if operation != Operation::Login {
+            // The command sets a new password. Use the asterisks themselves, and note whose it is.
+            self.changing = Some(user_name);
+            return word(MASK);
+        }
+
+        let recorded_login_failed = step.shows_refused_login() && !step.expects(SUCCEEDED);
+        if recorded_login_failed { word(WRONG_PASSWORD) } else { self.password_for(&user_name) }
     }
 
     /// Updates the known passwords if the output shows that the current command set one.
@@ -95,7 +105,8 @@ impl Passwords {
 }
 
 /// Chooses responses to a command's password prompts so as to reproduce the recorded outcome.
-fn prompted(step: &ReplayStep, password: &Word) -> Vec<Word> {
+/// There are at most two prompts: one for the password, and one to confirm it.
+fn prompt_responses(step: &ReplayStep, password: &Word) -> Vec<Word> {
     if step.expects(NO_PASSWORD) {
         // In the recording, the last password prompt got no response. Reproduce that by answering
         // only the earlier ones.
@@ -104,6 +115,7 @@ fn prompted(step: &ReplayStep, password: &Word) -> Vec<Word> {
     } else if step.expects(PASSWORDS_DIFFER) {
         vec![word(MASK), word(WRONG_PASSWORD)]
     } else if step.expects(&ReturnCode::INVALID_PASSWORD.text()) {
+        // Send a password that is too short.
         vec![word(SHORT_MASK); 2]
     } else {
         vec![password.clone(); 2]
@@ -125,6 +137,7 @@ pub fn check_paths(words: &[Word], answers: &str) -> Result<(), EscapingPath> {
         }
     }
 
+    // The answer to this question is a path too.
     if command.questions_for(arguments).contains(&Question::SignedFile) {
         answers.lines().try_for_each(check_path)?;
     }

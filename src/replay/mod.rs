@@ -207,8 +207,8 @@ fn replay_one(
     session: &SessionOptions,
 ) -> Result<ReplayStatus, Diagnostic> {
     let recording = Recording::read(&report.file)?;
-    let explained = |diagnostic| hints::with_cause(diagnostic, &recording);
-    let plan = plan::read(&recording).map_err(explained)?;
+    let add_cause = |diagnostic| hints::with_cause(diagnostic, &recording);
+    let plan = plan::read(&recording).map_err(add_cause)?;
     report.warnings.clone_from(&plan.warnings);
     if !plan.has_commands() {
         report
@@ -223,17 +223,8 @@ fn replay_one(
         session: with_absolute_paths(session, start_dir),
         allow_shell: options.allow_shell,
     };
-    let playback = run::run(&plan, &context).map_err(explained)?;
-    report.warnings.extend(playback.warnings.iter().map(Diagnostic::without_line));
-    report.add_faults(&playback.faults);
-    if let Some(file) = &context.session.faults
-        && !file.exists()
-    {
-        report.warnings.push(Diagnostic::without_line(format!(
-            "the faults file {} does not exist",
-            file.display()
-        )));
-    }
+    let playback = run::run(&plan, &context).map_err(add_cause)?;
+    add_playback_warnings(report, &playback, &context.session);
     if options.verbose {
         report.session = playback.transcript(&plan);
     }
@@ -245,6 +236,7 @@ fn replay_one(
     if options.bless {
         let blessed = bless::bless(&recording, &plan, &playback, &context)?;
         report.warnings.extend_from_slice(&blessed.warnings);
+        // With `--deny-warnings`, any warning blocks the update.
         if report.is_denied() {
             return Ok(ReplayStatus::Different(differences));
         }
@@ -257,6 +249,22 @@ fn replay_one(
     }
     report.hints = hints::hints(&recording, &plan, &playback);
     Ok(ReplayStatus::Different(differences))
+}
+
+/// Adds the warnings about a run's options and faults to `report`.
+fn add_playback_warnings(
+    report: &mut ReplayReport,
+    playback: &run::Playback,
+    session: &SessionOptions,
+) {
+    report.warnings.extend(playback.warnings.iter().map(Diagnostic::without_line));
+    report.add_faults(&playback.faults);
+    if let Some(file) = &session.faults
+        && !file.exists()
+    {
+        let warning = format!("the faults file {} does not exist", file.display());
+        report.warnings.push(Diagnostic::without_line(warning));
+    }
 }
 
 /// Makes the `--cluster` and `--faults` paths absolute, because a replay runs in another directory.

@@ -57,6 +57,7 @@ impl Plan {
     }
 }
 
+/// Parses a recording into its settings and the steps to replay.
 pub fn read(recording: &Recording) -> Result<Plan, Diagnostic> {
     let mut builder = PlanBuilder::new(recording.lines());
     for (index, kind) in recording.kinds().enumerate() {
@@ -101,8 +102,10 @@ impl<'a> PlanBuilder<'a> {
         }
     }
 
+    /// Adds the recording's line at `index` to the current step's expected output.
     fn add_output(&mut self, index: usize, text: String) {
-        // A mode applies to a step only if some of the step's output follows it.
+        // A setting such as `# exact:` changes `self.modes`. That applies to the whole current step
+        // if some of its output follows, so warn if some has come before.
         if !text.trim().is_empty() {
             if self.step.modes != self.modes && self.step_has_output {
                 self.warn(index, MODE_WITHIN_OUTPUT);
@@ -127,6 +130,7 @@ impl<'a> PlanBuilder<'a> {
             return self.modes.set(&value, mode);
         }
         if SETUP_SETTINGS.contains(&name.as_str()) {
+            // These settings must precede the first command, except for `# copy:`.
             if self.step.action != StepAction::Begin && name != "copy" {
                 return Err(SettingError::AfterFirstPrompt(name));
             }
@@ -137,20 +141,11 @@ impl<'a> PlanBuilder<'a> {
             return Err(error);
         }
 
-        let text = &self.lines[index];
-        if let Some(reason) = text.strip_prefix(LEFT_OUT) {
-            let warning = format!(
-                "kmu record left out a line here: {}. Add the line, or delete this comment if the \
-                 test doesn't need it",
-                reason.trim_end_matches('.')
-            );
-            self.warn(index, &warning);
-        } else if name.is_empty()
-            && let Some(warning) = settings::near_miss(&value)
-        {
+        let line = &self.lines[index];
+        if let Some(warning) = comment_warning(line, &name, &value) {
             self.warn(index, &warning);
         }
-        self.step.comments.push(text.clone());
+        self.step.comments.push(line.clone());
         Ok(())
     }
 
@@ -172,19 +167,35 @@ impl<'a> PlanBuilder<'a> {
     }
 }
 
+/// Returns a warning if the comment in `line` stands for a line that wasn't recorded, or looks like
+/// a mistyped setting. `name` is empty unless it has the form `# NAME: VALUE`.
+fn comment_warning(line: &str, name: &str, value: &str) -> Option<String> {
+    if let Some(reason) = line.strip_prefix(LEFT_OUT) {
+        return Some(format!(
+            "kmu record left out a line here: {}. Add the line, or delete this comment if the test \
+             doesn't need it",
+            reason.trim_end_matches('.')
+        ));
+    }
+    if name.is_empty() { settings::near_miss(value) } else { None }
+}
+
 /// Checks that the file contains commands. Fails if it has no prompts, or if it holds just a
 /// session's output, as when piped input was captured without `--echo`.
 fn check_commands(plan: &Plan, recording: &Recording) -> Result<(), Diagnostic> {
-    let Some((first, _)) = plan.commands().next() else {
-        let line = recording.lines().iter().position(|line| !line.trim().is_empty());
+    let Some((first_step, _)) = plan.commands().next() else {
+        let first_nonblank = recording.lines().iter().position(|line| !line.trim().is_empty());
         let reason = "this isn't a recording: no line starts with a prompt such as \"Command:\"";
-        return Err(Diagnostic::at(line.unwrap_or(0) + 1, format!("{reason}. {ADVICE}")));
+        return Err(Diagnostic::at(first_nonblank.unwrap_or(0) + 1, format!("{reason}. {ADVICE}")));
     };
 
-    let has_text = plan.commands().any(|(step, typed)| !typed.is_empty() || step.expects_output());
-    if has_text && plan.commands().all(|(_, typed)| is_output(typed)) {
+    // Without the commands, each prompt is followed directly by output.
+    let has_text = plan
+        .commands()
+        .any(|(step, after_prompt)| !after_prompt.is_empty() || step.expects_output());
+    if has_text && plan.commands().all(|(_, after_prompt)| is_output(after_prompt)) {
         let reason = "this is the output of a session without its commands";
-        return Err(Diagnostic::at(first.line, format!("{reason}. {ADVICE}")));
+        return Err(Diagnostic::at(first_step.line, format!("{reason}. {ADVICE}")));
     }
     Ok(())
 }

@@ -66,6 +66,7 @@ impl PreparedKeys {
         let chosen = if guess == 0 { current.as_ref() } else { alternatives.get(guess - 1) };
         if let Some(chosen) = chosen {
             remap(recorded, chosen, roles);
+            // The key is taken, so no other handle can choose it.
             self.keys.retain(|key| key.handle != *chosen);
         }
     }
@@ -78,6 +79,7 @@ impl PreparedKeys {
             if recorded.parse().is_ok_and(|handle: u64| handle < FIRST_SERIAL) {
                 return None;
             }
+            // An unmapped handle can mean any key that no step has printed yet.
             let unlisted = self.keys.iter().filter(|key| key.listed_at.is_none());
             return Some(unlisted.map(|key| key.handle.clone()).collect());
         };
@@ -89,36 +91,38 @@ impl PreparedKeys {
         Some(others.map(|key| key.handle.clone()).collect())
     }
 
-    /// Notes which keys the step on `line` printed, given the `recorded` handles in its expected
-    /// output. Call this after comparing the step.
+    /// Notes which keys the step on `line` printed, given the handles in its expected output. Call
+    /// this after comparing the step.
     ///
     /// Once a key has been printed twice, its mapping is considered final and it is removed from
     /// the list.
-    pub fn note_output(&mut self, recorded: &[String], line: usize, roles: &RoleMap) {
-        self.keys.retain_mut(|key| {
-            let is_printed = roles
-                .recorded(Handles, &key.handle)
-                .is_some_and(|handle| recorded.iter().any(|printed| printed == handle));
-            if !is_printed {
-                return true;
+    pub fn note_output(&mut self, expected_handles: &[String], line: usize, roles: &RoleMap) {
+        let is_printed = |actual: &str| {
+            let recorded_handle = roles.recorded(Handles, actual);
+            recorded_handle
+                .is_some_and(|handle| expected_handles.iter().any(|expected| expected == handle))
+        };
+
+        // Drop the keys that are printed for the second time.
+        self.keys.retain(|key| key.listed_at.is_none() || !is_printed(&key.handle));
+        for key in &mut self.keys {
+            if is_printed(&key.handle) {
+                key.listed_at = Some(line);
             }
-            let is_first_listing = key.listed_at.is_none();
-            key.listed_at = Some(line);
-            is_first_listing
-        });
+        }
     }
 }
 
 /// Maps the handle `recorded` to `actual`. If another recorded handle had that key, the two trade
 /// keys.
 fn remap(recorded: &str, actual: &str, roles: &mut RoleMap) {
-    let previous = roles.actual(Handles, recorded).map(str::to_owned);
+    let previous_key = roles.actual(Handles, recorded).map(str::to_owned);
     roles.unbind(Handles, recorded);
 
-    if let Some(displaced) = roles.recorded(Handles, actual).map(str::to_owned) {
-        roles.unbind(Handles, &displaced);
-        if let Some(previous) = previous {
-            roles.bind(Handles, &displaced, &previous);
+    if let Some(other_handle) = roles.recorded(Handles, actual).map(str::to_owned) {
+        roles.unbind(Handles, &other_handle);
+        if let Some(previous_key) = previous_key {
+            roles.bind(Handles, &other_handle, &previous_key);
         }
     }
     roles.bind(Handles, recorded, actual);

@@ -73,24 +73,25 @@ impl RoleMap {
         self.recorded.get(&(item, actual.to_owned())).map(String::as_str)
     }
 
-    /// Translates the value `actual` from this run to its counterpart in the recording, assigning
+    /// Translates a `value` from this run to its counterpart in the recording, assigning
     /// one if it has none.
     ///
     /// A new value keeps its number unless the recording already uses it, in which case it gets an
     /// unused one. Only numeric values, such as handles, can be renumbered.
-    pub fn recorded_or_assign(&mut self, item: Item, actual: &str) -> String {
-        if let Some(recorded) = self.recorded(item, actual) {
+    pub fn recorded_or_assign(&mut self, item: Item, value: &str) -> String {
+        if let Some(recorded) = self.recorded(item, value) {
             return recorded.to_owned();
         }
 
-        let is_taken = self.actual(item, actual).is_some()
-            || self.reserved.contains(&(item, actual.to_owned()));
+        // Check whether the same number already stands for something else in the recording.
+        let is_taken =
+            self.actual(item, value).is_some() || self.reserved.contains(&(item, value.to_owned()));
         let assigned = if is_taken && let Some(highest) = self.highest_recorded(item) {
             highest.saturating_add(1).to_string()
         } else {
-            actual.to_owned()
+            value.to_owned()
         };
-        self.bind(item, &assigned, actual);
+        self.bind(item, &assigned, value);
         assigned
     }
 

@@ -92,6 +92,8 @@ pub fn run(plan: &Plan, context: &ReplayContext<'_>) -> Result<Playback, Diagnos
     Ok(best)
 }
 
+/// Replays `plan` on a new cluster in a new scratch directory, with one set of `guesses` about the
+/// keys that the `# before:` commands create.
 fn run_once(
     plan: &Plan,
     context: &ReplayContext<'_>,
@@ -104,11 +106,12 @@ fn run_once(
     })?;
     let setup = setup::start(plan, context, &directory)?;
     let clock = setup.opened.cluster.clock();
-    let start = clock.now();
+    let start_time = clock.now();
 
     let mut player = Player::new(plan, &setup)?;
     player.prepared.guesses = guesses;
     if let Err(error) = player.prepare(plan) {
+        // If a system problem, such as a full disk, is the real cause, report that instead.
         system_error::check(player.system_error.take(), error.line)?;
         return Err(error);
     }
@@ -124,7 +127,7 @@ fn run_once(
         steps.push(result);
     }
 
-    let faults = setup.faults.untriggered_in(&setup.opened, clock.now().saturating_sub(start));
+    let faults = setup.faults.untriggered_in(&setup.opened, clock.now().saturating_sub(start_time));
     let warnings = setup.warnings;
     Ok(Playback { steps, users: player.users, warnings, faults, guesses: player.prepared.guesses })
 }
@@ -141,10 +144,12 @@ impl Playback {
     /// Formats a transcript of this run, including the recording's comments, with passwords masked.
     pub fn transcript(&self, plan: &Plan) -> String {
         let mut text = String::new();
-        // A step's comments usually introduce the next command, so they go below the blank line.
+        // The comments that follow a step usually introduce the next command, so hold them back
+        // until after the blank line that precedes that command's prompt.
         let mut pending_comments = String::new();
         for (step, result) in self.results(plan) {
-            if result.heading.starts_with('\n') && !text.is_empty() {
+            let starts_with_blank_line = result.heading.starts_with('\n');
+            if starts_with_blank_line && !text.is_empty() {
                 text.push('\n');
             }
             text += &pending_comments;
@@ -199,6 +204,8 @@ struct Player {
 }
 
 impl Player {
+    /// Starts `key_mgmt_util` as the active tool, and `cloudhsm_mgmt_util` if the recording or its
+    /// `# before:` lines use it.
     fn new(plan: &Plan, setup: &Setup) -> Result<Self, Diagnostic> {
         let memory = MemoryIo::default();
         let active = ConfinedShell::key_mgmt_util(setup, &memory)?;
@@ -227,24 +234,29 @@ impl Player {
         })
     }
 
-    /// Runs the setup commands (`# before:` lines), and notes the keys that they create.
-    ///
-    /// A key is assumed to have the same handle in the recording if that number appears there, or
-    /// if handles must match exactly. Any other key goes into `self.prepared`, to be matched to a
-    /// recorded handle later.
+    /// Runs the setup commands (`# before:` lines), notes the keys that they create, and switches
+    /// to the recording's tool.
     fn prepare(&mut self, plan: &Plan) -> Result<(), Diagnostic> {
         let mut created = Vec::new();
         for (line, command) in plan.values_of("before") {
             let printed = self.run_before_command(line, command)?;
             created.extend(handles_in(&printed.lines().map(str::to_owned).collect::<Vec<_>>()));
         }
-        if self.mgmt_passwords.is_some() {
+        if plan.mgmt_util.is_some() {
             self.swap_shells();
         }
-        if created.is_empty() {
-            return Ok(());
+        if !created.is_empty() {
+            self.note_prepared_keys(plan, created);
         }
+        Ok(())
+    }
 
+    /// Takes note of the handles that the setup commands `created`.
+    ///
+    /// A key is assumed to have the same handle in the recording if that number appears there, or
+    /// if handles must match exactly. Any other key goes into `self.prepared`, to be matched to a
+    /// recorded handle later.
+    fn note_prepared_keys(&mut self, plan: &Plan, mut created: Vec<String>) {
         let mentioned = self.recorded_handles(plan);
         let is_exact =
             plan.steps.iter().any(|step| step.modes.mode_for(Item::Handles) == MatchMode::Exact);
@@ -258,7 +270,6 @@ impl Player {
                 self.prepared.add(handle);
             }
         }
-        Ok(())
     }
 
     /// Returns every handle in the recording's commands and expected output.
@@ -274,22 +285,27 @@ impl Player {
     }
 
     /// Runs a `# before:` command, which must succeed, and returns its output.
-    fn run_before_command(&mut self, line: usize, command: &str) -> Result<String, Diagnostic> {
+    fn run_before_command(
+        &mut self,
+        line_number: usize,
+        command: &str,
+    ) -> Result<String, Diagnostic> {
         let (printed, outcome) = if let Some(command) = command.strip_prefix(MGMT_UTIL) {
+            // Switch to `cloudhsm_mgmt_util` for this command, and confirm it if asked.
             self.swap_shells();
-            let result = self.run(line, &CommandInput::unchanged(command), "y\n");
+            let result = self.run(line_number, &CommandInput::unchanged(command), "y\n");
             self.swap_shells();
             result?
         } else {
             let typed = input::command_input(command, None, &self.users, &mut self.roles)
-                .map_err(|reason| Diagnostic::at(line, reason))?;
-            self.run(line, &typed, "")?
+                .map_err(|reason| Diagnostic::at(line_number, reason))?;
+            self.run(line_number, &typed, "")?
         };
 
         if !outcome.is_success() {
             let printed = without_key_material(&printed);
             let reason = format!("this `# before:` command failed:\n{printed}");
-            return Err(Diagnostic::at(line, reason));
+            return Err(Diagnostic::at(line_number, reason));
         }
         Ok(printed)
     }
@@ -299,13 +315,16 @@ impl Player {
         if let StepAction::Command(line) = &step.action
             && input::derives_key_from_mask(line)
         {
+            // A key derived from `********` differs from the one derived from the real password.
             self.note_unrepeatable_keys(&created_handles(&result.printed));
         }
 
         let modes = self.modes_for(step, &result.printed);
         result.hunks = compare_step(step, &result.printed, &modes, &mut self.roles);
         if has_differences(&result.hunks) {
-            system_error::check(self.system_error.take(), Some(step.line.max(1)))?;
+            // Fail if a system problem, such as a full disk, is the real cause.
+            let line_number = step.line.max(1); // The banner's step is on line 0.
+            system_error::check(self.system_error.take(), Some(line_number))?;
             result.unrecordable = self.why_unrecordable(step, result);
         }
 
@@ -326,11 +345,15 @@ impl Player {
     /// Adapts a step's comparison modes to the key whose attributes it printed.
     fn modes_for(&self, step: &ReplayStep, printed: &[String]) -> MatchModes {
         let mut modes = step.modes.clone();
+
+        // The check value of a key derived from a masked password can't match exactly.
         let is_unrepeatable = |text: &str| self.unrepeatable.iter().any(|value| value == text);
         if printed.iter().any(|line| is_unrepeatable(line.trim())) {
             modes.replace(Item::CheckValues, MatchMode::Exact, MatchMode::ByRole);
         }
 
+        // A long key length is normally compared approximately. Compare it exactly if the last key
+        // of that length is of a type whose length isn't random.
         if let Some(length) = long_value_lengths(printed).next()
             && let Some(key) = self.keys().iter().rfind(|key| key.value_length as usize == length)
             && !has_random_length(key)
@@ -340,22 +363,25 @@ impl Player {
         modes
     }
 
+    /// Returns the reason, if any, why `--bless` must not write a step's output to the recording.
     fn why_unrecordable(&self, step: &ReplayStep, result: &StepResult) -> Option<&'static str> {
         let words = match &step.action {
             StepAction::Begin => return None,
             StepAction::Command(line) => split(line),
             StepAction::Inspect(line) => split(&format!("{} {line}", inspect::PREFIX)),
         };
+
+        // An inspection such as `$ cat FILE`, which can also follow a prompt, may show a secret.
         let after_prefix: Vec<_> = words
             .iter()
             .map(String::as_str)
             .skip_while(|word| *word != inspect::PREFIX)
             .skip(1)
             .collect();
-        if let Some(Inspection::Files(files)) = Inspection::after_prefix(&after_prefix)
+        if let Some(Inspection::Files(inspection)) = Inspection::after_prefix(&after_prefix)
             && result.outcome?.is_success()
         {
-            return self.public.why_unrecordable(files);
+            return self.public.why_unrecordable(inspection);
         }
 
         if result.printed.iter().any(|line| line.ends_with("PRIVATE KEY-----")) {
@@ -388,11 +414,9 @@ impl Player {
             return Ok(StepResult::default());
         }
         self.active.shell.begin().map_err(Diagnostic::system)?;
-        Ok(StepResult::new(
-            String::new(),
-            &String::from_utf8_lossy(&self.memory.take_output()),
-            None,
-        ))
+        let banner = String::from_utf8_lossy(&self.memory.take_output()).into_owned();
+        let heading = String::new();
+        Ok(StepResult::new(heading, &banner, None))
     }
 
     /// Runs a `$` line. The tool runs `$ keys` if it supports that, and `directory` runs the rest.
@@ -406,7 +430,8 @@ impl Player {
         let typed = format!("$ {line}");
         let words = words::split(&typed).unwrap_or_default();
         let lists_keys = matches!(Inspection::parse(&words), Some(Inspection::Keys(_)));
-        let can_list_keys = self.mgmt_passwords.is_none() && self.output.is_extended();
+        let is_key_mgmt_util = self.mgmt_passwords.is_none();
+        let can_list_keys = is_key_mgmt_util && self.output.is_extended();
 
         let (printed, outcome) = if lists_keys && can_list_keys {
             self.run(step.line, &CommandInput::unchanged(&typed), "")?
@@ -424,26 +449,18 @@ impl Player {
             return Err(Diagnostic::at(step.line, "the session has already ended at this line"));
         }
         let recorded_handles = self.handles_used_by(line);
+        // A handle may mean a key from the `# before:` commands. If so, decide which one.
         if !self.prepared.is_empty() {
             for handle in &recorded_handles {
                 self.prepared.choose_key_for(handle, step.line, &mut self.roles);
             }
         }
 
-        let roles = &mut self.roles;
-        let (typed, answers) = match &mut self.mgmt_passwords {
-            Some(passwords) => {
-                (passwords.command_input(line, step, roles), mgmt_input::answers(step))
-            }
-            None => (
-                input::command_input(line, Some(step), &self.users, roles),
-                input::answers(step, self.output),
-            ),
-        };
-        let typed = typed.map_err(|reason| Diagnostic::at(step.line, reason))?;
+        let input = self.input_for(line, step)?;
+        let answers = self.answers_for(step);
 
-        let heading = format!("{}{}\n", self.active.shell.prompt(), typed.shown);
-        let (mut printed, outcome) = self.run(step.line, &typed, &answers)?;
+        let heading = format!("{}{}\n", self.active.shell.prompt(), input.shown);
+        let (mut printed, outcome) = self.run(step.line, &input, &answers)?;
         self.ended = outcome == LineOutcome::Exit;
         if let Some(passwords) = &mut self.mgmt_passwords {
             passwords.note_output(&printed);
@@ -452,28 +469,59 @@ impl Player {
             printed = without_key_material(&printed);
         }
 
+        let actual_handles = self.handles_used_by(&input.shown);
         let handles = recorded_handles
             .into_iter()
-            .zip(self.handles_used_by(&typed.shown))
+            .zip(actual_handles)
             .map(|(recorded, actual)| HandleArgument { recorded, actual })
             .collect();
         let result = StepResult::new(heading, &printed, Some(outcome));
         Ok(StepResult { handles, answers, ..result })
     }
 
+    /// Converts a recorded command line to input for the recording's tool.
+    fn input_for(&mut self, line: &str, step: &ReplayStep) -> Result<CommandInput, Diagnostic> {
+        let result = match &mut self.mgmt_passwords {
+            Some(passwords) => passwords.command_input(line, step, &mut self.roles),
+            None => input::command_input(line, Some(step), &self.users, &mut self.roles),
+        };
+        result.map_err(|reason| Diagnostic::at(step.line, reason))
+    }
+
+    /// Returns the recorded answers to the questions that a step's command asks.
+    fn answers_for(&self, step: &ReplayStep) -> String {
+        match self.mgmt_passwords {
+            Some(_) => mgmt_input::answers(step),
+            None => input::answers(step, self.output),
+        }
+    }
+
+    /// Sends a command and the `answers` to its questions to the active tool. Returns the output,
+    /// without the echo of the command, and the outcome.
     fn run(
         &mut self,
-        line: usize,
-        typed: &CommandInput,
+        line_number: usize,
+        command: &CommandInput,
         answers: &str,
     ) -> Result<(String, LineOutcome), Diagnostic> {
-        let lines = format!("{}\n{answers}", *typed.line);
-        self.memory.feed(&lines, typed.passwords.clone());
-        let prompt = self.active.shell.prompt();
-        let checked = self.active.read_checked_line(line, answers)?;
+        let input = format!("{}\n{answers}", *command.line);
+        self.memory.feed(&input, command.passwords.clone());
+        let echo = format!("{}{}\n", self.active.shell.prompt(), *command.line);
+        let line = self.active.read_checked_line(line_number, answers)?;
 
         write_tracker::start();
-        let result = self.active.shell.run_line(checked);
+        let result = self.active.shell.run_line(line);
+        self.finish_tracking_writes();
+
+        let output = self.take_output(line_number)?;
+        // There is no outcome at the end of the input, which ends the session.
+        let outcome = result.map_err(Diagnostic::system)?.unwrap_or(LineOutcome::Exit);
+        let printed = output.strip_prefix(&echo).unwrap_or(&output);
+        Ok((printed.to_owned(), outcome))
+    }
+
+    /// Notes the files that a command wrote, and the first write that the system made fail.
+    fn finish_tracking_writes(&mut self) {
         let writes = write_tracker::finish();
         for (path, readers) in &writes.written {
             self.public.note(path, *readers);
@@ -481,16 +529,15 @@ impl Player {
         if self.system_error.is_none() {
             self.system_error = writes.system_error;
         }
+    }
 
-        let printed = String::from_utf8_lossy(&self.memory.take_output()).into_owned();
+    fn take_output(&self, line_number: usize) -> Result<String, Diagnostic> {
+        let output = String::from_utf8_lossy(&self.memory.take_output()).into_owned();
         if self.memory.overflowed() {
             let reason = format!("the command prints more than {MAX_OUTPUT_LENGTH} bytes");
-            return Err(Diagnostic::at(line, reason));
+            return Err(Diagnostic::at(line_number, reason));
         }
-        let outcome = result.map_err(Diagnostic::system)?.unwrap_or(LineOutcome::Exit);
-        let echo = format!("{prompt}{}\n", *typed.line);
-        let printed = printed.strip_prefix(&echo).map(str::to_owned).unwrap_or(printed);
-        Ok((printed, outcome))
+        Ok(output)
     }
 }
 

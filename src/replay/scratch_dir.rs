@@ -107,10 +107,10 @@ impl ScratchDir {
     /// Runs a `$` line that inspects files or calls `openssl`, and returns its output and outcome.
     pub fn inspect(
         &self,
-        inspect: &str,
+        line: &str,
         allow_programs: bool,
     ) -> Result<(String, LineOutcome), InspectError> {
-        let words = split(inspect);
+        let words = split(line);
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         match Inspection::after_prefix(&words) {
             Some(Inspection::Files(inspection)) => {
@@ -124,11 +124,12 @@ impl ScratchDir {
             None => match words.as_slice() {
                 ["openssl", arguments @ ..] if allow_programs => self.openssl(arguments),
                 ["openssl", ..] => Err(InspectError::ProgramsNotAllowed),
-                _ => Err(InspectError::Unsupported { line: inspect.to_owned() }),
+                _ => Err(InspectError::Unsupported { line: line.to_owned() }),
             },
         }
     }
 
+    /// Runs `openssl` in this directory, and returns its output and outcome.
     fn openssl(&self, words: &[&str]) -> Result<(String, LineOutcome), InspectError> {
         let output = std::process::Command::new("openssl")
             .args(words)

@@ -42,8 +42,10 @@ pub fn near_miss(comment: &str) -> Option<String> {
     let rest = comment[word_end..].trim_start();
 
     let meant = if rest.starts_with(':') {
+        // The colon is there, but the name is misspelled or the spacing is off.
         names().find(|name| resembles(&word, name))?
     } else {
+        // Without a colon, require the exact name and a plausible value.
         let value = rest.trim_start_matches(['=', ' ']);
         names().find(|name| word == *name && is_value(name, value))?
     };
@@ -69,10 +71,12 @@ fn is_typo(word: &str, name: &str) -> bool {
 fn is_value(name: &str, text: &str) -> bool {
     let Some(first) = text.split_whitespace().next() else { return false };
     match name {
+        // `is_fault` would accept a comment too.
         "fault" => !first.starts_with('#') && is_fault(text),
         "before" => find_command(first).is_some() && text.contains(" -"),
         "kmu" => first.strip_prefix("--").is_some_and(|option| OPTIONS.contains(&option)),
         "cluster" => text.parse::<toml::Table>().is_ok_and(|table| !table.is_empty()),
+        // A setting such as `# exact:` takes a list of items.
         _ => MatchMode::from_name(name)
             .is_some_and(|mode| MatchModes::default().set(text, mode).is_ok()),
     }

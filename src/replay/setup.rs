@@ -83,23 +83,34 @@ pub fn start(
     };
 
     session.clock.get_or_insert(ClockChoice::Virtual);
-    let mut options = Options { ephemeral: true, warn: |_| {}, ..session.cluster() };
-    // Dropping this deletes the file, so it must outlive `open`.
-    let cluster_file;
-    if let Some(line) = cluster_line {
-        cluster_file = embedded_file(&settings.cluster, line, &options)?;
-        options.cluster_file = Some(cluster_file.path().to_owned());
-    }
-    let opened = open(options).map_err(|error| match error {
-        Error::Invalid(reason) => Diagnostic::without_line(reason),
-        error => cluster_start_error(&error),
-    })?;
+    let opened = open_cluster(&session, &settings.cluster, cluster_line)?;
 
     let output =
         OutputFormat::new(opened.settings.firmware, opened.settings.vendor, session.indent)
             .with_brief_help(brief_help)
             .with_program(program.as_deref());
     Ok(Setup { opened, output, warnings, faults, servers: settings.servers })
+}
+
+/// Opens an in-memory cluster. If the recording has `# cluster:` lines, `cluster_text` is their
+/// contents and `cluster_line` is the number of the first one.
+fn open_cluster(
+    session: &SessionOptions,
+    cluster_text: &str,
+    cluster_line: Option<usize>,
+) -> Result<Opened, Diagnostic> {
+    let mut options = Options { ephemeral: true, warn: |_| {}, ..session.cluster() };
+    // Dropping this deletes the file, so it must outlive `open`.
+    let cluster_file;
+    if let Some(line) = cluster_line {
+        cluster_file = embedded_file(cluster_text, line, &options)?;
+        options.cluster_file = Some(cluster_file.path().to_owned());
+    }
+
+    open(options).map_err(|error| match error {
+        Error::Invalid(reason) => Diagnostic::without_line(reason),
+        error => cluster_start_error(&error),
+    })
 }
 
 /// The options from the command line, with the recording's settings applied to them.
@@ -122,6 +133,7 @@ impl CombinedSettings {
         }
     }
 
+    /// Applies one of the recording's settings.
     fn apply(
         &mut self,
         setting: &Setting,
@@ -134,7 +146,9 @@ impl CombinedSettings {
             "cluster" => self.cluster += &format!("{value}\n"),
             "fault" => self.options.session.fault.push(value.clone()),
             "server" => self.servers.push(server(value)?),
+            // These commands run later, once the cluster is open.
             "before" => {}
+            // `copy`, `file` and `hex`.
             _ => directory.create_files(name, value, context)?,
         }
 
@@ -214,6 +228,7 @@ impl RecordedOptions {
         session.seed = added.seed.or(session.seed);
         session.clock = added.clock.or(session.clock);
         session.indent = added.indent.or(session.indent);
+        // The profile and the dialect are replaced as a pair.
         if added.profile.is_some() || added.dialect.is_some() {
             session.profile = added.profile;
             session.dialect = added.dialect;

@@ -21,6 +21,15 @@ const CONSTRUCTED: u8 = 0x20;
 /// A DER length byte of `LONG_FORM + n` is followed by `n` more length bytes.
 const LONG_FORM: u8 = 0x80;
 
+/// The properties of a random value that are compared. By default, there are none.
+#[derive(Default)]
+pub struct Shape {
+    /// What must match exactly.
+    pub description: String,
+    /// A length to compare with [`are_alike`], or 0.
+    pub key_length: usize,
+}
+
 /// Whether only chance can account for the difference between two lengths of encoded keys.
 pub fn are_alike(one: usize, other: usize) -> bool {
     if one < MIN_RANDOM_LENGTH { one == other } else { one.abs_diff(other) <= LENGTH_TOLERANCE }
@@ -29,14 +38,14 @@ pub fn are_alike(one: usize, other: usize) -> bool {
 /// Returns the shape and the length in bytes of a PEM body without line breaks. The shape of a
 /// public key is its algorithm, curve or size, and exponent. For anything else, it is the
 /// algorithms, curves and subjects that it names.
-pub fn of_pem(body: &str) -> (String, usize) {
+pub fn of_pem(body: &str) -> Shape {
     let der = Base64::decode_vec(body).unwrap_or_default();
-    let shape = match PublicKey::from_der(&der) {
+    let description = match PublicKey::from_der(&der) {
         Ok(key) => format!("{:?}", (key.algorithm, key.modulus_bits, key.public_exponent)),
         Err(_) => names_in(&der).into_iter().map(hexadecimal::encode).collect(),
     };
     // Even a short body may contain a signature, whose length is random.
-    (shape, der.len() + MIN_RANDOM_LENGTH)
+    Shape { description, key_length: der.len() + MIN_RANDOM_LENGTH }
 }
 
 /// Returns the elements with one of the [`NAME_TAGS`] at any depth, up to the first invalid one.

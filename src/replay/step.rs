@@ -54,6 +54,7 @@ impl ReplayStep {
         Self {
             line,
             action,
+            // The action's 1-based line number is the 0-based index of the line after it.
             region: line..line,
             expected: Vec::new(),
             modes,
@@ -141,7 +142,9 @@ pub struct Abridged {
 /// Selects the expected lines to compare with `printed_count` lines of actual output. That keeps
 /// the cost of a diff in proportion to the actual output.
 pub fn abridged(lines: &[(usize, String)], printed_count: usize, modes: &MatchModes) -> Abridged {
+    // Leave a margin, so that the diff can still line up output that lacks some lines.
     let max_lines = 2 * printed_count + MAX_EXTRA_LINES;
+    // A run of empty lines this long already exceeds the whole output.
     let max_consecutive_empty = printed_count + 1;
 
     let mut result = Abridged::default();
@@ -149,9 +152,10 @@ pub fn abridged(lines: &[(usize, String)], printed_count: usize, modes: &MatchMo
     for (index, line) in lines {
         let is_empty = line.trim_matches([' ', '\t']).is_empty();
         consecutive_empty = if is_empty { consecutive_empty + 1 } else { 0 };
-        let is_optional = is_empty && modes.is_free(Item::Layout);
 
-        if consecutive_empty <= max_consecutive_empty && result.lines.len() < max_lines {
+        let fits = consecutive_empty <= max_consecutive_empty && result.lines.len() < max_lines;
+        let is_optional = is_empty && modes.is_free(Item::Layout);
+        if fits {
             result.lines.push(line.clone());
             result.indexes.push(*index);
         } else if !is_optional {

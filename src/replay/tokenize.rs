@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use super::match_mode::{MatchMode, MatchModes};
-use super::shape::{self, MIN_RANDOM_LENGTH};
+use super::shape::{self, MIN_RANDOM_LENGTH, Shape};
 use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::key_mgmt_util::output::varying::{
     AFTER_HANDLES, BEFORE_HANDLES, KEY_LENGTH, KEY_MATERIAL, LISTS, RESULT_DATA, ROWS,
@@ -63,7 +63,8 @@ pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
             at += 1;
             continue;
         }
-        if let Some((item, length)) = rows_after(heading, &lines[at..], modes) {
+        // A value under its own heading, such as a modulus, is one segment however long it is.
+        if let Some((item, length)) = value_below(heading, &lines[at..], modes) {
             let range = at..at + length;
             segments.push(multiline_segment(heading, &lines[range.clone()], range, item, modes));
             at += length;
@@ -71,13 +72,14 @@ pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
             continue;
         }
 
+        // A list of handles starts below its heading, and may continue over several lines.
         let expects_list = in_handle_list || LISTS.iter().any(|list| heading.starts_with(list));
         in_handle_list = expects_list && is_list(trimmed);
         let spans = match heading {
             // A label or ID is the user's text, whatever it looks like.
             "OBJ_ATTR_LABEL" | "OBJ_ATTR_ID" => Vec::new(),
             _ if in_handle_list => numbers(line).map(|span| (Item::Handles, span)).collect(),
-            _ => spans(line),
+            _ => varying_spans(line),
         };
         segments.push(line_segment(line, at, spans, modes));
 
@@ -129,7 +131,8 @@ fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
         if line.trim().is_empty() && modes.is_free(Item::Layout) {
             continue;
         }
-        let mut segment = line_segment(line, at, handle_at(line, 0), modes);
+        let leading_handle = handle_at(line, 0);
+        let mut segment = line_segment(line, at, leading_handle, modes);
         segment.skeleton = key_table::cells(&segment.skeleton).collect::<Vec<_>>().join("  ");
         segments.push(segment);
     }
@@ -142,14 +145,15 @@ fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
 }
 
 /// Checks whether `heading` is a heading such as `OBJ_ATTR_MODULUS`, with its value at the start of
-/// `next`. If so, returns the kind of value and the number of lines it takes up.
+/// `following`. If so, returns the kind of value and the number of lines it takes up.
 ///
 /// Returns `None` if `modes` requires that kind of value to match exactly, so that it is compared
 /// as ordinary text.
-fn rows_after(heading: &str, next: &[String], modes: &MatchModes) -> Option<(Item, usize)> {
+fn value_below(heading: &str, following: &[String], modes: &MatchModes) -> Option<(Item, usize)> {
     let count_rows =
-        |is_row: fn(&str) -> bool| next.iter().take_while(|row| is_row(row.trim())).count();
-    let (item, length) = match heading {
+        |is_row: fn(&str) -> bool| following.iter().take_while(|row| is_row(row.trim())).count();
+    // `.min(1)` marks the values that take up only one row.
+    let (item, row_count) = match heading {
         RESULT_DATA => (Item::Data, count_rows(|row| row == KEY_MATERIAL || is_bytes(row))),
         VALUE_LENGTH => (Item::Data, count_rows(|row| hex_number(row) >= MIN_RANDOM_LENGTH).min(1)),
         "OBJ_ATTR_KCV" | "Key Hash:" => (Item::CheckValues, count_rows(is_hexadecimal).min(1)),
@@ -163,10 +167,10 @@ fn rows_after(heading: &str, next: &[String], modes: &MatchModes) -> Option<(Ite
         _ => return None,
     };
 
-    if length == 0 || modes.mode_for(item) == MatchMode::Exact {
+    if row_count == 0 || modes.mode_for(item) == MatchMode::Exact {
         return None;
     }
-    Some((item, length))
+    Some((item, row_count))
 }
 
 /// Parses a number such as `0x000004c2`. Returns 0 for any other text.
@@ -199,19 +203,22 @@ fn multiline_segment(
     item: Item,
     modes: &MatchModes,
 ) -> Segment {
-    let separator = if modes.is_free(Item::Layout) { "" } else { "\n" };
-    let text = rows.iter().map(|row| row.trim()).collect::<Vec<_>>().join(separator);
-    // Indentation must match, except with `# free: layout`.
+    // Line breaks and indentation must match, except with `# free: layout`.
+    let ignores_layout = modes.is_free(Item::Layout);
+    let separator = if ignores_layout { "" } else { "\n" };
     let indent = match rows.first() {
-        Some(row) if !modes.is_free(Item::Layout) => " ".repeat(indentation(row)),
+        Some(row) if !ignores_layout => " ".repeat(indentation(row)),
         _ => String::new(),
     };
-    let (shape, key_length) =
-        if modes.is_free(item) { (String::new(), 0) } else { shape_of(item, heading, &text) };
-    let skeleton = format!("{indent}{}{shape}", placeholder(item));
+    let text = rows.iter().map(|row| row.trim()).collect::<Vec<_>>().join(separator);
+
+    let Shape { description, key_length } =
+        if modes.is_free(item) { Shape::default() } else { shape_of(item, heading, &text) };
+    let skeleton = format!("{indent}{}{description}", placeholder(item));
 
     let mut values = Vec::new();
     if modes.mode_for(item) == MatchMode::ByRole {
+        // Only a value on a single line has a span.
         let span = match rows {
             [row] => Some(indentation(row)..row.trim_end().len()),
             _ => None,
@@ -221,16 +228,21 @@ fn multiline_segment(
     Segment { skeleton, values, lines: range.collect(), key_length, node: None }
 }
 
-/// Returns what is the same about a value in every run, and its [`Segment::key_length`].
-fn shape_of(item: Item, heading: &str, text: &str) -> (String, usize) {
+/// Returns what is the same in every run about the value `text`, which follows `heading`.
+fn shape_of(item: Item, heading: &str, text: &str) -> Shape {
     let joined = text.replace('\n', "");
     match item {
-        // The number of bytes that a command prints is random if they encode an RSA or DSA key.
-        Item::Data if heading == RESULT_DATA => (String::new(), 0),
-        Item::Data if heading == VALUE_LENGTH => (String::new(), hex_number(text)),
+        // Not even the number of bytes is fixed, because they may encode an RSA or DSA key.
+        Item::Data if heading == RESULT_DATA => Shape::default(),
+        Item::Data if heading == VALUE_LENGTH => {
+            Shape { key_length: hex_number(text), ..Shape::default() }
+        }
         Item::Data => shape::of_pem(&joined),
-        Item::Moduli => (joined.trim_start_matches("0x").len().to_string(), 0),
-        _ => (String::new(), 0),
+        Item::Moduli => {
+            let digit_count = joined.trim_start_matches("0x").len();
+            Shape { description: digit_count.to_string(), ..Shape::default() }
+        }
+        _ => Shape::default(),
     }
 }
 
@@ -254,6 +266,7 @@ fn line_segment(
         skeleton.push_str(&placeholder(item));
         copied_up_to = span.end;
 
+        // Within a line, the only value of this kind is the length of a key.
         if item == Item::Data && mode != MatchMode::Free {
             key_length = line[span.clone()].parse().unwrap_or(usize::MAX);
         }
@@ -267,12 +280,17 @@ fn line_segment(
     }
     skeleton.push_str(&line[copied_up_to..]);
 
-    match modes.mode_for(Item::Layout) {
-        MatchMode::Free => skeleton = skeleton.split_whitespace().collect::<Vec<_>>().join(" "),
-        MatchMode::Trimmed => skeleton.truncate(skeleton.trim_end_matches([' ', '\t']).len()),
-        MatchMode::Exact | MatchMode::ByRole | MatchMode::Alike => {}
-    }
+    let skeleton = normalize_whitespace(skeleton, modes.mode_for(Item::Layout));
     Segment { skeleton, values, lines: vec![at], key_length, node: node_of(line.trim()) }
+}
+
+/// Removes the differences in whitespace that the `layout` mode ignores.
+fn normalize_whitespace(text: String, layout: MatchMode) -> String {
+    match layout {
+        MatchMode::Free => text.split_whitespace().collect::<Vec<_>>().join(" "),
+        MatchMode::Trimmed => text.trim_end_matches([' ', '\t']).to_owned(),
+        MatchMode::Exact | MatchMode::ByRole | MatchMode::Alike => text,
+    }
 }
 
 fn placeholder(item: Item) -> String {
@@ -281,37 +299,41 @@ fn placeholder(item: Item) -> String {
 
 /// Returns the kind and byte range of each value in `line` that may differ between runs, such as a
 /// key handle, from left to right.
-fn spans(line: &str) -> Vec<(Item, Range<usize>)> {
-    if AFTER_HANDLES.iter().any(|after| line.contains(after)) {
+fn varying_spans(line: &str) -> Vec<(Item, Range<usize>)> {
+    let starts_with_handle = AFTER_HANDLES.iter().any(|phrase| line.contains(phrase));
+    if starts_with_handle {
         return handle_at(line, indentation(line));
     }
 
     if let Some((name, value)) = line.split_once(':')
         && let Some((_, item)) = ROWS.iter().find(|(known, _)| *known == name.trim())
     {
-        if *item == Item::Handles && digits(value.trim()) != value.trim().len() {
-            // A handle field can show arbitrary text that was read from a file. This value isn't a
-            // number, so compare it as ordinary text.
+        let value = value.trim();
+        let is_number = leading_digits(value) == value.len();
+        if *item == Item::Handles && !is_number {
+            // A handle field can show arbitrary text that was read from a file. Compare that as
+            // ordinary text.
             return Vec::new();
         }
-        // An empty value starts right after the colon, regardless of trailing whitespace.
+        // The value ends the line, apart from trailing whitespace.
         let end = line.trim_end().len();
-        return vec![(*item, end - value.trim().len()..end)];
+        return vec![(*item, end - value.len()..end)];
     }
 
     if let Some(at) = line.find(SESSION_HANDLE) {
-        let from = at + SESSION_HANDLE.len();
-        return vec![(Item::Sessions, from..from.max(line.trim_end().len()))];
+        let start = at + SESSION_HANDLE.len();
+        let end = line.trim_end().len().max(start);
+        return vec![(Item::Sessions, start..end)];
     }
     if let Some(number) = line.strip_prefix(KEY_LENGTH) {
-        return vec![(Item::Data, KEY_LENGTH.len()..KEY_LENGTH.len() + digits(number))];
+        return vec![(Item::Data, KEY_LENGTH.len()..KEY_LENGTH.len() + leading_digits(number))];
     }
     created_handle_spans(line).into_iter().map(|span| (Item::Handles, span)).collect()
 }
 
 /// Returns the span of the handle that starts at byte `start`, or no span if there is no number.
 fn handle_at(line: &str, start: usize) -> Vec<(Item, Range<usize>)> {
-    match digits(&line[start..]) {
+    match leading_digits(&line[start..]) {
         0 => Vec::new(),
         length => vec![(Item::Handles, start..start + length)],
     }
@@ -324,7 +346,7 @@ fn created_handle_spans(line: &str) -> Vec<Range<usize>> {
         for (at, _) in line.match_indices(label) {
             let label_end = at + label.len();
             let start = label_end + indentation(&line[label_end..]);
-            let length = digits(&line[start..]);
+            let length = leading_digits(&line[start..]);
             if length > 0 {
                 spans.push(start..start + length);
             }
@@ -334,7 +356,7 @@ fn created_handle_spans(line: &str) -> Vec<Range<usize>> {
     spans
 }
 
-fn digits(text: &str) -> usize {
+fn leading_digits(text: &str) -> usize {
     text.bytes().take_while(u8::is_ascii_digit).count()
 }
 
@@ -348,7 +370,7 @@ pub fn numbers(text: &str) -> impl Iterator<Item = Range<usize>> + '_ {
     let mut at = 0;
     std::iter::from_fn(move || {
         let start = at + text[at..].find(|first: char| first.is_ascii_digit())?;
-        at = start + digits(&text[start..]);
+        at = start + leading_digits(&text[start..]);
         Some(start..at)
     })
 }

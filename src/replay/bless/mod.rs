@@ -40,35 +40,48 @@ pub fn bless(
     playback: &Playback,
     context: &ReplayContext<'_>,
 ) -> Result<Blessed, Diagnostic> {
-    if let Some(Diagnostic { line, reason }) = hints::misplaced_line(original, playback) {
-        return Err(refusal(line.unwrap_or(1), &reason));
-    }
-    let last_step_differs = playback.steps.last().is_some_and(|step| has_differences(&step.hunks));
-    if original.lacks_end() && last_step_differs {
-        let reason = "the recording may be cut off here; record it again, or end this line with a \
-                      line break if nothing is missing";
-        return Err(refusal(original.lines().len(), reason));
-    }
+    check_intact(original, playback)?;
 
+    // Update the output and replay the result, until a replay matches.
     let mut recording = with_actual_output(original, plan, playback)?;
     let mut unstable_line = 0;
     for _ in 0..MAX_PASSES {
         let new_plan = plan::read(&recording)?;
         let rerun = run::run(&new_plan, context)?;
         check_input(plan, playback, &new_plan, &rerun)?;
-        let Some(differing_step) = plan.steps.get(rerun.first_difference()) else {
-            // Every step matches, so the update is complete.
-            let warnings = warnings::collect(plan, playback, &new_plan, &rerun, &context.session);
-            let differences = diff::edits(original, plan, &recording, &new_plan);
-            return Ok(Blessed { recording, differences, warnings });
-        };
-        unstable_line = differing_step.line;
-        recording = with_actual_output(&recording, &new_plan, &rerun)?;
+
+        match plan.steps.get(rerun.first_difference()) {
+            Some(differing_step) => {
+                unstable_line = differing_step.line;
+                recording = with_actual_output(&recording, &new_plan, &rerun)?;
+            }
+            None => {
+                let warnings =
+                    warnings::collect(plan, playback, &new_plan, &rerun, &context.session);
+                let differences = diff::edits(original, plan, &recording, &new_plan);
+                return Ok(Blessed { recording, differences, warnings });
+            }
+        }
     }
 
     let reason = "this output is different in every run; add `# kmu: --seed 1` at the top, or \
                   compare less with a `# free:` line";
     Err(refusal(unstable_line, reason))
+}
+
+/// Refuses a recording that seems to be mistyped or cut off, because an update would hide that.
+fn check_intact(recording: &Recording, playback: &Playback) -> Result<(), Diagnostic> {
+    if let Some(Diagnostic { line, reason }) = hints::misplaced_line(recording, playback) {
+        return Err(refusal(line.unwrap_or(1), &reason));
+    }
+
+    let last_step_differs = playback.steps.last().is_some_and(|step| has_differences(&step.hunks));
+    if recording.lacks_end() && last_step_differs {
+        let reason = "the recording may be cut off here; record it again, or end this line with a \
+                      line break if nothing is missing";
+        return Err(refusal(recording.lines().len(), reason));
+    }
+    Ok(())
 }
 
 impl Blessed {
@@ -121,6 +134,7 @@ fn hides_wrong_password(step: &ReplayStep) -> bool {
     is_hidden && step.shows_refused_login() && !has_succeeded
 }
 
+/// Returns a copy of `recording` in which each step expects what it printed in `playback`.
 fn with_actual_output(
     recording: &Recording,
     plan: &Plan,

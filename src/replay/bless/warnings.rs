@@ -69,6 +69,7 @@ fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) ->
         Some(LineOutcome::Refused) if !is_mgmt_util => {
             printed.next().is_none_or(|error| !step.expects(error))
         }
+        // For other failures, any line may be the error.
         Some(outcome) if !outcome.is_success() => printed.any(|line| !step.expects(line)),
         _ => false,
     }
@@ -78,12 +79,13 @@ fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) ->
 /// may have meant the first key created, and now mean the second.
 fn retargeted_handles(old: &Plan, new: &Plan, new_run: &Playback) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
-    let mut recorded_origins = HashMap::new();
-    let mut actual_origins = HashMap::new();
+    let mut old_origins = HashMap::new();
+    let mut new_origins = HashMap::new();
     for (index, (step, result)) in new_run.results(old).enumerate() {
+        // A handle's origin is the place in the output that reported its key's creation.
         for HandleArgument { recorded, actual } in &result.handles {
-            let old_origin = recorded_origins.get(recorded).copied();
-            let new_origin = actual_origins.get(actual).copied();
+            let old_origin = old_origins.get(recorded).copied();
+            let new_origin = new_origins.get(actual).copied();
             if let Some(change) = describe_change(recorded, old_origin, new_origin, old, new) {
                 let reason = format!("handle {recorded} {change}; name the key as @LABEL instead");
                 warnings.push(Diagnostic::at(step.line, reason));
@@ -91,8 +93,8 @@ fn retargeted_handles(old: &Plan, new: &Plan, new_run: &Playback) -> Vec<Diagnos
         }
 
         if matches!(step.action, StepAction::Command(_)) {
-            add_origins(&mut recorded_origins, index, &step.texts());
-            add_origins(&mut actual_origins, index, &result.printed);
+            add_origins(&mut old_origins, index, &step.texts());
+            add_origins(&mut new_origins, index, &result.printed);
         }
     }
     warnings.dedup();

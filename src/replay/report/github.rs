@@ -11,10 +11,7 @@ use kmu_cluster_setup::own::directory;
 
 /// Returns one annotation per error, mismatched command and warning, in that order.
 pub fn annotations(report: &ReplayReport) -> Vec<String> {
-    let file = path_in_workspace(&report.file).unwrap_or_else(|| report.name());
-    let file = escaped(&escape_controls(file.trim_start_matches("./")))
-        .replace(':', "%3A")
-        .replace(',', "%2C");
+    let file = file_property(report);
 
     let mut lines = Vec::new();
     if let Some(error) = report.error() {
@@ -29,6 +26,12 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
     let level = if report.is_denied() { "error" } else { "warning" };
     lines.extend(report.warnings.iter().map(|warning| annotate_diagnostic(level, &file, warning)));
     lines
+}
+
+/// Returns the recording's path, escaped for the `file` property of an annotation.
+fn file_property(report: &ReplayReport) -> String {
+    let path = path_in_workspace(&report.file).unwrap_or_else(|| report.name());
+    escaped(&escape_controls(path.trim_start_matches("./"))).replace(':', "%3A").replace(',', "%2C")
 }
 
 fn annotate_diagnostic(level: &str, file: &str, diagnostic: &Diagnostic) -> String {

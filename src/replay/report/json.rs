@@ -8,6 +8,7 @@ use crate::replay::{Diagnostic, ReplayResult};
 use crate::shell::output::escape::escape_json;
 use crate::shell::output::messages::without_passwords;
 
+/// Formats a recording's result as one line of JSON.
 pub fn object(report: &ReplayReport) -> String {
     let (status, differences) = match &report.status {
         ReplayStatus::Same => ("same", &[][..]),

@@ -51,33 +51,39 @@ impl TestCase {
     }
 
     fn for_recording(report: &ReplayReport) -> Self {
-        let shown = |diagnostic: &Diagnostic| without_passwords(&diagnostic.to_string());
+        let describe = |diagnostic: &Diagnostic| without_passwords(&diagnostic.to_string());
         let warnings: String = report
             .warnings
             .iter()
-            .map(|warning| format!("warning: {}\n", shown(warning)))
+            .map(|warning| format!("warning: {}\n", describe(warning)))
             .collect();
-        let warning_line = report.warnings.iter().find_map(|warning| warning.line);
 
-        let (status, line, details) = match &report.status {
-            ReplayStatus::Error(error) => (Some(TestStatus::Error), error.line, shown(error)),
-            ReplayStatus::Different(differences) => (
-                Some(TestStatus::Failure),
-                differences.first().map(|difference| difference.line),
-                text::details(report, differences, text::PLAIN),
-            ),
-            _ if report.is_denied() => (Some(TestStatus::Failure), warning_line, warnings.clone()),
-            ReplayStatus::Skipped => (Some(TestStatus::Skipped), None, warnings.clone()),
-            ReplayStatus::Same | ReplayStatus::Rewritten(_) => (None, warning_line, String::new()),
+        let outcome = match &report.status {
+            ReplayStatus::Error(error) => Self::with_details(TestStatus::Error, describe(error)),
+            ReplayStatus::Different(differences) => Self {
+                status: Some(TestStatus::Failure),
+                message: text::count(differences),
+                details: text::details(report, differences, text::PLAIN),
+                ..Self::default()
+            },
+            // With `--deny-warnings`, a warning is a failure.
+            _ if report.is_denied() => Self::with_details(TestStatus::Failure, warnings.clone()),
+            ReplayStatus::Skipped => Self::with_details(TestStatus::Skipped, warnings.clone()),
+            ReplayStatus::Same | ReplayStatus::Rewritten(_) => Self::default(),
         };
-        let message = match &report.status {
-            ReplayStatus::Different(differences) => text::count(differences),
-            _ => details.lines().next().unwrap_or_default().to_owned(),
-        };
+        Self {
+            name: escape_controls(&report.name()),
+            line: Some(first_problem_line(report).unwrap_or(1)),
+            duration: report.duration,
+            warnings,
+            ..outcome
+        }
+    }
 
-        let name = escape_controls(&report.name());
-        let line = Some(line.unwrap_or(1));
-        Self { name, line, duration: report.duration, status, message, details, warnings }
+    /// An unnamed test case whose message is the first line of `details`.
+    fn with_details(status: TestStatus, details: String) -> Self {
+        let message = details.lines().next().unwrap_or_default().to_owned();
+        Self { status: Some(status), message, details, ..Self::default() }
     }
 
     fn to_xml(&self) -> String {
@@ -127,6 +133,16 @@ fn test_suite(cases: &[TestCase]) -> String {
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {attributes}>\n  \
          <testsuite {attributes} skipped=\"{skipped}\">\n{cases}  </testsuite>\n</testsuites>\n"
     )
+}
+
+/// The line number of a recording's error, first difference or first warning.
+fn first_problem_line(report: &ReplayReport) -> Option<usize> {
+    match &report.status {
+        ReplayStatus::Error(error) => error.line,
+        ReplayStatus::Different(differences) => Some(differences.first()?.line),
+        ReplayStatus::Skipped if !report.is_denied() => None,
+        _ => report.warnings.iter().find_map(|warning| warning.line),
+    }
 }
 
 /// Escapes text for an XML attribute or element, and replaces the characters that XML forbids. Also

@@ -25,7 +25,9 @@ pub fn write(file: &Path, document: &str) -> Result<(), ReplayError> {
         .map_err(|error| failed(file, error))
 }
 
+/// Replaces the results of an earlier run with a report that says that this one didn't finish.
 fn write_placeholder(file: &Path) -> io::Result<()> {
+    // In a pipe or a device, the real report couldn't replace the placeholder.
     if is_stream(file) {
         return Ok(());
     }

@@ -126,9 +126,11 @@ impl<'a> Reporter<'a> {
         Self { options, session, sink, reports: Vec::new(), deferred_annotations: String::new() }
     }
 
+    /// Prints one recording's result, and keeps it for the summary.
     pub fn add(&mut self, mut report: ReplayReport) -> io::Result<()> {
         let name = escape_controls(&report.name());
         for diagnostic in report.warnings.iter().chain(report.error()) {
+            // Either "FILE, line 3: …" or "FILE: …".
             let separator = if diagnostic.line.is_some() { "," } else { ":" };
             report_error(&format_args!("{name}{separator} {diagnostic}"));
         }
@@ -146,6 +148,7 @@ impl<'a> Reporter<'a> {
         self.print(&printed)?;
 
         if style.is_annotated {
+            // GitHub shows only a few annotations, so each recording's first one gets priority.
             let mut annotations = github::annotations(&report).into_iter();
             self.annotate(&annotations.next().unwrap_or_default())?;
             self.deferred_annotations.extend(annotations);
@@ -161,7 +164,7 @@ impl<'a> Reporter<'a> {
     /// which is the worst of any recording: `Unreadable`, then `Different`, then `Same`. With
     /// `--strict`, a `--fault` that no recording triggered also counts as `Different`.
     pub fn finish(mut self) -> Result<ReplayResult, ReplayError> {
-        let failures = self.run_failures();
+        let failures = self.unused_fault_errors();
         let results = self.reports.iter().map(ReplayReport::result);
         let mut result = results.max().unwrap_or(ReplayResult::Same);
         if !failures.is_empty() {
@@ -177,7 +180,7 @@ impl<'a> Reporter<'a> {
     }
 
     /// With `--strict`, one message for each `--fault` that no session triggered.
-    fn run_failures(&self) -> Vec<String> {
+    fn unused_fault_errors(&self) -> Vec<String> {
         let unused_per_session: Vec<_> =
             self.reports.iter().filter_map(|report| report.unused_faults.as_ref()).collect();
         if !self.options.strict || unused_per_session.is_empty() {
@@ -191,6 +194,7 @@ impl<'a> Reporter<'a> {
             .collect()
     }
 
+    /// Prints the remaining annotations, the summary and the `failures` of the run as a whole.
     fn print_end(&mut self, result: ReplayResult, failures: &[String]) -> io::Result<()> {
         if self.options.style.is_annotated {
             let mut annotations: String =

@@ -29,32 +29,43 @@ pub fn diff_texts(expected: &str, actual: &str, is_colored: bool) -> String {
 
 /// Formats one recording's transcript (with `--verbose`), differences and status line.
 pub fn report(report: &ReplayReport, is_colored: bool) -> String {
-    let name = escape_controls(&report.name());
     let mut text: String = report.session.lines().map(|line| printable(line) + "\n").collect();
     if !text.is_empty() {
         text.push('\n');
     }
 
+    match &report.status {
+        ReplayStatus::Different(differences) => text += &details(report, differences, is_colored),
+        ReplayStatus::Rewritten(changes) if !report.is_denied() => {
+            text += &details(report, changes, is_colored)
+        }
+        _ => {}
+    }
+    text + &status_line(report, is_colored)
+}
+
+/// Formats a line such as `ok    FILE`.
+fn status_line(report: &ReplayReport, is_colored: bool) -> String {
+    let name = escape_controls(&report.name());
     let warnings = match report.warnings.len() {
         1 => String::from("1 warning"),
-        count => format!("{count} warnings"),
+        number => format!("{number} warnings"),
     };
-    let (color, result) = match &report.status {
+
+    let (color, text) = match &report.status {
         ReplayStatus::Error(_) => (RED, format!("ERROR {name}")),
         ReplayStatus::Different(differences) => {
-            text += &details(report, differences, is_colored);
-            let denied = if report.is_denied() { format!(", {warnings}") } else { String::new() };
-            (RED, format!("FAIL  {name}: {}{denied}", count(differences)))
+            let suffix = if report.is_denied() { format!(", {warnings}") } else { String::new() };
+            (RED, format!("FAIL  {name}: {}{suffix}", count(differences)))
         }
         _ if report.is_denied() => (RED, format!("FAIL  {name}: {warnings} (--deny-warnings)")),
         ReplayStatus::Same => (GREEN, format!("ok    {name}")),
         ReplayStatus::Skipped => (YELLOW, format!("skip  {name}")),
         ReplayStatus::Rewritten(differences) => {
-            text += &details(report, differences, is_colored);
             (YELLOW, format!("new   {name}: {}", count(differences)))
         }
     };
-    text + &line(&result, color, is_colored)
+    colored_line(&text, color, is_colored)
 }
 
 /// Formats a recording's diffs, followed by any hints.
@@ -64,7 +75,8 @@ pub fn details(report: &ReplayReport, differences: &[Difference], is_colored: bo
         let Difference { line: number, title, .. } = difference;
         let heading =
             format!("--- {}, line {number}: {}", escape_controls(&report.name()), printable(title));
-        text += &(line(&heading, BOLD, is_colored) + &diff(difference, is_colored));
+        text += &colored_line(&heading, BOLD, is_colored);
+        text += &diff(difference, is_colored);
     }
 
     for hint in &report.hints {
@@ -89,9 +101,11 @@ pub fn diff(difference: &Difference, is_colored: bool) -> String {
     let mut number = difference.offset;
     let mut is_skipping = false;
     for (index, (change, row)) in difference.rows().enumerate() {
+        // An inserted row has no line in the recording.
         if change != ChangeTag::Insert {
             number += 1;
         }
+        // Replace each run of rows that are far from any change with one ellipsis.
         if !is_near_change(&difference.changes, index) {
             if !is_skipping {
                 text += "   ...\n";
@@ -101,6 +115,7 @@ pub fn diff(difference: &Difference, is_colored: bool) -> String {
         }
         is_skipping = false;
 
+        // Make whitespace visible where it is all that changed.
         let row = if change != ChangeTag::Equal && respaced.contains(&without_whitespace(row)) {
             printable(&with_visible_whitespace(row))
         } else {
@@ -108,8 +123,8 @@ pub fn diff(difference: &Difference, is_colored: bool) -> String {
         };
         text += &match change {
             ChangeTag::Equal => format!("{number:>6}   {row}\n"),
-            ChangeTag::Delete => line(&format!("{number:>6} - {row}"), RED, is_colored),
-            ChangeTag::Insert => line(&format!("       + {row}"), GREEN, is_colored),
+            ChangeTag::Delete => colored_line(&format!("{number:>6} - {row}"), RED, is_colored),
+            ChangeTag::Insert => colored_line(&format!("       + {row}"), GREEN, is_colored),
         };
     }
     text
@@ -152,21 +167,26 @@ pub fn summary(
         reports.iter().filter(|report| matches!(report.status, ReplayStatus::Different(_)));
     let files: Vec<_> = different.map(|report| argument(&report.file)).collect();
     if !files.is_empty() {
-        let mut words = repeated_options(options, session);
-        // A recording can still differ after `--bless` only if `--deny-warnings` blocked the
-        // update. In that case, suggest the command without `--deny-warnings`.
-        let despite = if options.bless { " despite the warnings" } else { "" };
-        if options.deny_warnings && !options.bless {
-            words.push(String::from("--deny-warnings"));
-        }
-        let arguments: String = words
-            .iter()
-            .chain(&files)
-            .map(|word| format!(" {}", quoted(&escape_controls(word))))
-            .collect();
-        text += &format!("To accept the new output{despite}: kmu replay --bless{arguments}\n");
+        text += &bless_suggestion(&files, options, session);
     }
     text
+}
+
+/// Formats the advice to update `files` with `kmu replay --bless`.
+fn bless_suggestion(files: &[String], options: &ReplayOptions, session: &SessionOptions) -> String {
+    let mut words = repeated_options(options, session);
+    let mut purpose = String::from("To accept the new output");
+    if options.bless {
+        // A recording can still differ after `--bless` only if `--deny-warnings` blocked the
+        // update, so suggest the command without that option.
+        purpose += " despite the warnings";
+    } else if options.deny_warnings {
+        words.push(String::from("--deny-warnings"));
+    }
+    words.extend_from_slice(files);
+
+    let arguments: Vec<_> = words.iter().map(|word| quoted(&escape_controls(word))).collect();
+    format!("{purpose}: kmu replay --bless {}\n", arguments.join(" "))
 }
 
 /// Formats the totals, such as "3 same, 1 different, 0 not replayed".
@@ -184,8 +204,9 @@ fn counts(reports: &[ReplayReport]) -> String {
     }
 
     let mut text = format!("{same} same, {different} different, {errors} not replayed");
-    let rare = [(rewritten, "rewritten"), (skipped, "skipped"), (denied, "failed with warnings")];
-    for (count, label) in rare {
+    let optional_counts =
+        [(rewritten, "rewritten"), (skipped, "skipped"), (denied, "failed with warnings")];
+    for (count, label) in optional_counts {
         if count > 0 {
             text += &format!(", {count} {label}");
         }
@@ -223,7 +244,7 @@ fn argument(path: &Path) -> String {
 }
 
 /// Appends a newline to `text`, and colors it if `is_colored`.
-fn line(text: &str, color: &str, is_colored: bool) -> String {
+fn colored_line(text: &str, color: &str, is_colored: bool) -> String {
     if is_colored { format!("{color}{text}{RESET}\n") } else { format!("{text}\n") }
 }
 
