@@ -18,13 +18,15 @@ impl Flags {
             if !declaration.repeats && flags.iter().any(|(given, _)| *given == name) {
                 return Err(rejected(&format!("a second {name}")));
             }
+            // A switch gets an empty value.
             flags.push((name, value.cloned().unwrap_or_else(|| ShellWord::literal(""))));
         }
 
         let flags = Self(flags);
         for flag in command.required {
             let declaration = flag.declaration();
-            if !flags.has(declaration.name) && declaration.requirement.is_none() {
+            let is_conditionally_required = declaration.requirement.is_some();
+            if !is_conditionally_required && !flags.has(declaration.name) {
                 return Err(format!("{} is missing.", declaration.name));
             }
         }
@@ -57,10 +59,10 @@ impl Flags {
         advice: &str,
     ) -> Result<T, String> {
         let number = if self.has(name) { self.literal_value(name)? } else { default };
-        let chosen = choices.iter().find(|(old, _)| *old == number);
-        chosen
-            .map(|(_, new)| *new)
-            .ok_or_else(|| format!("cloudhsm-cli has no equivalent of {name} {number}. {advice}"))
+        match choices.iter().find(|(choice, _)| *choice == number) {
+            Some((_, translation)) => Ok(*translation),
+            None => Err(format!("cloudhsm-cli has no equivalent of {name} {number}. {advice}")),
+        }
     }
 
     /// Fails if a flag has a literal value that `cloudhsm-cli` would reject. `valid` describes the
@@ -104,6 +106,7 @@ fn check_value(flag: &dyn AnyFlag, value: Option<&ShellWord>) -> Result<(), Stri
                      select the key with --filter attr.label=LABEL attr.class=CLASS."
         ));
     }
+    // A file isn't checked, because it may not exist until the script runs.
     if declaration.hint != ValueHint::File && flag.read(literal).is_err() {
         return Err(invalid());
     }

@@ -6,7 +6,7 @@ use std::ops::Range;
 #[derive(Clone, Debug)]
 pub struct Heredoc {
     /// The operator and the delimiter: `<<END`.
-    pub start: Range<usize>,
+    pub operator: Range<usize>,
     /// The byte range of the here-document's body, without the closing delimiter.
     pub text: Range<usize>,
     /// The offset just past the line that closes the here-document, such as `END`.
@@ -50,26 +50,27 @@ enum Cut {
 }
 
 impl Flattened {
+    /// Replaces each `<<END` in `source` with `<"BODY"`, and removes the body from where it was.
     pub fn new(source: &str) -> Self {
-        let heredocs = Scanner::scan(source, ScanContext::commands_until(0)).heredocs;
+        let heredocs = Scanner::scan(source, ScanContext::TOP_LEVEL).heredocs;
         let mut cuts = Vec::new();
         for (index, heredoc) in heredocs.iter().enumerate() {
-            cuts.push((heredoc.start.clone(), Cut::Operator(index)));
+            cuts.push((heredoc.operator.clone(), Cut::Operator(index)));
             cuts.push((heredoc.text.start..heredoc.end, Cut::Body));
         }
         cuts.sort_by_key(|(range, cut)| (range.start, *cut));
 
         let mut flat = Self { text: String::new(), heredocs, parts: Vec::new() };
-        let mut copied = 0;
+        let mut copied_up_to = 0;
         for (range, cut) in cuts {
-            flat.push(source.get(copied..range.start).unwrap_or_default(), copied);
-            copied = copied.max(range.end);
+            flat.push(source.get(copied_up_to..range.start).unwrap_or_default(), copied_up_to);
+            copied_up_to = copied_up_to.max(range.end);
             if let Cut::Operator(index) = cut {
                 flat.push("<", range.start);
                 flat.push_body(index, source);
             }
         }
-        flat.push(source.get(copied..).unwrap_or_default(), copied);
+        flat.push(source.get(copied_up_to..).unwrap_or_default(), copied_up_to);
         flat
     }
 
@@ -102,7 +103,7 @@ impl Flattened {
             && first_part.heredoc != Some(index)
         {
             // The range ends with a whole here-document, so in the script it ends with `<<END`.
-            return start..self.heredocs[index].start.end;
+            return start..self.heredocs[index].operator.end;
         }
         start..last_part.source_offset(range.end)
     }
@@ -115,7 +116,7 @@ impl Flattened {
     /// The offset of the first unterminated here-document.
     pub fn unfinished(&self) -> Option<usize> {
         let heredoc = self.heredocs.iter().find(|heredoc| heredoc.pending_delimiter.is_some());
-        heredoc.map(|heredoc| heredoc.start.start)
+        heredoc.map(|heredoc| heredoc.operator.start)
     }
 }
 
@@ -133,6 +134,7 @@ impl Heredoc {
         for at in Scanner::scan(text, ScanContext::HeredocBody).quotes {
             body.replace_range(at..=at, ".");
         }
+        // A final backslash would escape the closing quote.
         if body.ends_with('\\') {
             body.pop();
             body.push('.');
@@ -162,6 +164,8 @@ enum ScanContext {
 }
 
 impl ScanContext {
+    const TOP_LEVEL: Self = Self::Commands { cases: 0, end: 0 };
+
     fn commands_until(end: u8) -> Self {
         Self::Commands { cases: 0, end }
     }
@@ -220,7 +224,7 @@ impl<'a> Scanner<'a> {
             (DoubleQuotes, [b'"', ..]) => self.leave("\""),
 
             // Escapes and expansions work everywhere.
-            (_, [b'\\', ..]) => self.at += 2,
+            (_, [b'\\', ..]) => self.at += 2, // Skip the escaped character too.
             (_, [b'$', b'(', b'(', ..]) => self.enter("$((", Arithmetic),
             (_, [b'$', b'(', ..]) => self.enter("$(", ScanContext::commands_until(b')')),
             (_, [b'$', b'{', ..]) => self.enter("${", Braces { in_string }),
@@ -233,7 +237,9 @@ impl<'a> Scanner<'a> {
             }
             (_, [b'"', ..]) => self.enter("\"", DoubleQuotes),
             (_, [b'$', b'\'', ..]) if !in_string => self.at += ansi_c_string_length(rest),
-            (_, [b'\'', text @ ..]) if !in_string => self.at += length_until(text, b'\'') + 2,
+            (_, [b'\'', text @ ..]) if !in_string => {
+                self.at += length_until(text, b'\'') + "''".len()
+            }
 
             (Arithmetic | Group, [b'(', ..]) => self.enter("(", Group),
             (Commands { .. }, _) => self.step_in_commands(rest),
@@ -249,14 +255,15 @@ impl<'a> Scanner<'a> {
             [b'#', ..] if self.is_at_word_start() => self.at += length_until(rest, b'\n'),
             [b'<', b'<', b'<', ..] => self.at += "<<<".len(),
             [b'<', b'<', ..] => {
-                let heredoc = start(self.source, self.at);
-                self.at = heredoc.start.end;
+                let heredoc = parse_operator(self.source, self.at);
+                self.at = heredoc.operator.end;
                 self.pending.push(heredoc);
             }
             [b'\n', ..] => {
                 self.at += 1;
                 self.read_bodies();
             }
+            // The first letters of `case` and `esac`.
             [b'c' | b'e', ..] => self.track_case_keywords(rest),
             _ => self.at += 1,
         }
@@ -327,18 +334,20 @@ fn open_cases(cases: usize, before: &str, word: &[u8]) -> usize {
 }
 
 /// Parses the operator and the delimiter of the here-document at `begin`.
-fn start(source: &str, begin: usize) -> Heredoc {
+fn parse_operator(source: &str, begin: usize) -> Heredoc {
     let strips_tabs = source[begin..].starts_with("<<-");
-    let operator = if strips_tabs { "<<-" } else { "<<" };
-    let rest = source[begin + operator.len()..].trim_start_matches([' ', '\t']);
+    let symbol = if strips_tabs { "<<-" } else { "<<" };
+    let rest = source[begin + symbol.len()..].trim_start_matches([' ', '\t']);
     let delimiter_start = source.len() - rest.len();
-    let (delimiter, length) = read_delimiter(rest);
+    let (delimiter, written_length) = read_delimiter(rest);
+    let is_quoted = rest[..written_length].contains(['\'', '"', '\\']);
 
     Heredoc {
-        start: begin..delimiter_start + length,
+        operator: begin..delimiter_start + written_length,
+        // `Heredoc::finish` sets these two when the scanner reaches the body.
         text: 0..0,
         end: 0,
-        is_expanded: !rest[..length].contains(['\'', '"', '\\']),
+        is_expanded: !is_quoted,
         strips_tabs,
         pending_delimiter: Some(delimiter),
     }
@@ -370,19 +379,22 @@ impl Heredoc {
     /// Searches for the closing delimiter from `begin`, where the here-document's body starts, and
     /// sets `text` and `end`. If there is no delimiter, the body runs to the end of `source`.
     fn finish(&mut self, source: &str, begin: usize) {
-        let mut end = begin;
+        self.text = begin..source.len();
+        self.end = source.len();
+
+        let mut line_start = begin;
         for line in source[begin..].split_inclusive('\n') {
-            let text = line.strip_suffix('\n').unwrap_or(line);
-            let text = if self.strips_tabs { text.trim_start_matches('\t') } else { text };
-            if self.pending_delimiter.as_deref() == Some(text) {
+            let mut content = line.strip_suffix('\n').unwrap_or(line);
+            if self.strips_tabs {
+                content = content.trim_start_matches('\t');
+            }
+            if self.pending_delimiter.as_deref() == Some(content) {
                 self.pending_delimiter = None;
-                self.text = begin..end;
-                self.end = end + line.len();
+                self.text = begin..line_start;
+                self.end = line_start + line.len();
                 return;
             }
-            end += line.len();
+            line_start += line.len();
         }
-        self.text = begin..end;
-        self.end = end;
     }
 }

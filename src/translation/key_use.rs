@@ -55,11 +55,12 @@ pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, 
 /// Converts the flags of `findKey` to filter terms, each with a leading space.
 fn search_filter(flags: &Flags) -> Result<String, String> {
     let mut filter = String::new();
-    for (flag, attribute, names) in [("-c", "class", &CLASSES[..]), ("-t", "key-type", &TYPES)] {
-        if flags.has(flag) {
-            let name = flags.choice(flag, "", names, "It doesn't support such keys.")?;
-            filter += &format!(" attr.{attribute}={name}");
-        }
+    let advice = "It doesn't support such keys.";
+    if flags.has("-c") {
+        filter += &format!(" attr.class={}", flags.choice("-c", "", &CLASSES, advice)?);
+    }
+    if flags.has("-t") {
+        filter += &format!(" attr.key-type={}", flags.choice("-t", "", &TYPES, advice)?);
     }
     if let Some(label) = flags.get("-l") {
         if label.value.as_ref().is_some_and(|label| label.starts_with(['"', '\''])) {
@@ -72,12 +73,11 @@ fn search_filter(flags: &Flags) -> Result<String, String> {
         let id = attributes::hexadecimal(flags.literal_value("-id")?.as_bytes());
         filter += &format!(" attr.id={id}");
     }
-    for (flag, attribute, width) in [("-idx", "id", 0), ("-kcv", "check-value", 6)] {
-        if flags.has(flag) {
-            let bytes = read::hexadecimal(flags.literal_value(flag)?);
-            let bytes = bytes.map_err(|_| format!("{flag} takes hexadecimal digits."))?;
-            filter += &format!(" attr.{attribute}=0x{:0>width$}", hexadecimal::encode(&bytes));
-        }
+    if flags.has("-idx") {
+        filter += &format!(" attr.id=0x{}", hex_digits(flags, "-idx")?);
+    }
+    if flags.has("-kcv") {
+        filter += &format!(" attr.check-value=0x{:0>6}", hex_digits(flags, "-kcv")?);
     }
     if flags.has("-id") && flags.has("-idx") {
         return Err(String::from("The old tool rejected -id together with -idx."));
@@ -90,6 +90,13 @@ fn search_filter(flags: &Flags) -> Result<String, String> {
         filter += &format!(" attr.modulus=0x$(tr -d ' \\n' < {} | sed 's/^0x//')", file.written);
     }
     Ok(filter)
+}
+
+/// Returns the value of a flag that takes hexadecimal bytes, with two digits per byte.
+fn hex_digits(flags: &Flags, flag: &str) -> Result<String, String> {
+    let bytes = read::hexadecimal(flags.literal_value(flag)?)
+        .map_err(|_| format!("{flag} takes hexadecimal digits."))?;
+    Ok(hexadecimal::encode(&bytes))
 }
 
 /// Translates `findSingleKey` or `getKeyInfo` into a `key list --verbose` command that describes
@@ -118,6 +125,7 @@ pub fn attribute_query(number: &str) -> Result<String, String> {
     Ok(format!("{all}[\"{}\"]", attribute_name(number)?))
 }
 
+/// Returns the name that `cloudhsm-cli` uses for the attribute with this number.
 pub fn attribute_name(number: &str) -> Result<&'static str, String> {
     if let Some(attribute) = number.parse().ok().and_then(Attribute::from_number) {
         if let Some((name, _)) = BOOLEANS.iter().find(|(_, known)| *known == Some(attribute)) {

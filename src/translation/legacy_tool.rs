@@ -18,6 +18,7 @@ impl LegacyTool {
     pub fn of(line: &str) -> Option<Self> {
         let mut words = line.split_whitespace();
         let name = words.next()?;
+        // Both tools accept these.
         if ["exit", "quit"].contains(&name) {
             return None;
         }

@@ -72,9 +72,11 @@ fn substitutions(line: &str) -> Vec<String> {
     if !line.contains("$(") {
         return Vec::new();
     }
+    // Wrap the line in a here-document, so that it is parsed by the same rules.
     let script = format!("cat <<END\n{line}\nEND\n");
     let tree = Tree::read(&script);
-    if tree.parsed_until < script.len() {
+    let has_syntax_error = tree.parsed_until < script.len();
+    if has_syntax_error {
         return Vec::new();
     }
 

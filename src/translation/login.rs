@@ -27,16 +27,24 @@ pub fn log_in(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand
     Ok(NewCommand::new(CommandKind::Login, format!("export {variables}")))
 }
 
-/// Translates the `loginHSM` prefix of a `singlecmd` call. Returns the variable assignments to put
-/// before the new command, and the number of words consumed.
+/// The translation of the `loginHSM …` that precedes the command in a `singlecmd` call.
+#[derive(Default)]
+pub struct LoginPrefix {
+    /// The variable assignments to put before the new command, with a trailing space.
+    pub assignments: String,
+    /// The number of words that they replace.
+    pub length: usize,
+}
+
+/// Translates the login at the start of `words`. The result is empty if there is none.
 pub fn before_command(
     script: &mut ScriptWriter<'_>,
     words: &[ShellWord],
-) -> Result<(String, usize), String> {
+) -> Result<LoginPrefix, String> {
     let starts_with_login = words.first().is_some_and(|word| word.is("loginHSM"));
     let login = match commands::find("loginHSM") {
         Some(login) if starts_with_login => login,
-        _ => return Ok((String::new(), 0)),
+        _ => return Ok(LoginPrefix::default()),
     };
 
     // The login's arguments end at the first word that isn't one of its flags.
@@ -45,6 +53,7 @@ pub fn before_command(
         Some(unknown) => &rest[..unknown.at],
         None => rest,
     };
+    // In `loginHSM $FLAGS`, the flags are hidden in a variable.
     if arguments.is_empty()
         && let Some(variable) = rest.first().and_then(ShellWord::variable)
     {
@@ -52,9 +61,10 @@ pub fn before_command(
     }
 
     let variables = translate_login_flags(script, &Flags::read(login, arguments)?)?;
-    Ok((variables + " ", 1 + arguments.len()))
+    Ok(LoginPrefix { assignments: variables + " ", length: 1 + arguments.len() })
 }
 
+/// Converts the flags of `loginHSM` to assignments of `CLOUDHSM_ROLE` and `CLOUDHSM_PIN`.
 fn translate_login_flags(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let name = flags.get("-s").ok_or("The user name is missing.")?;
     let user_type = match flags.get("-u") {
@@ -78,16 +88,16 @@ pub fn variables(
     name: &ShellWord,
     password: Option<&ShellWord>,
 ) -> Result<String, String> {
-    if password.and_then(|word| word.value.as_ref()).is_some_and(|password| password.contains(':'))
-    {
+    let literal_password = password.and_then(|word| word.value.as_ref());
+    if literal_password.is_some_and(|text| text.contains(':')) {
         script.add_todo(
             "CLOUDHSM_PIN doesn't support passwords that contain a colon. Change the password.",
         );
     }
 
     script.has_credentials = true;
-    let password = self::password(script, name, password, "PASSWORD");
-    Ok(format!("CLOUDHSM_ROLE={role} CLOUDHSM_PIN={}:{password}", name.written))
+    let replacement = translate_password(script, name, password, "PASSWORD");
+    Ok(format!("CLOUDHSM_ROLE={role} CLOUDHSM_PIN={}:{replacement}", name.written))
 }
 
 pub fn role(user_type: &str) -> Result<&'static str, String> {
@@ -101,13 +111,13 @@ pub fn role(user_type: &str) -> Result<&'static str, String> {
 /// Returns the shell word that stands for a password in the translated script. Documented default
 /// passwords and shell expansions are kept as written. A literal password, or the literal default
 /// in `${PIN:-secret}`, is replaced with a variable.
-pub fn password(
+pub fn translate_password(
     script: &mut ScriptWriter<'_>,
     name: &ShellWord,
     password: Option<&ShellWord>,
     purpose: &str,
 ) -> String {
-    let (Some(word), Some(literal_default)) = (password, &*LITERAL_DEFAULT) else {
+    let Some(word) = password else {
         return password_variable(script, name, None, purpose);
     };
     if word.variable().is_none()
@@ -117,7 +127,22 @@ pub fn password(
         return password_variable(script, name, Some(secret), purpose);
     }
 
-    let replaced = literal_default.replace_all(&word.written, |expansion: &Captures<'_>| {
+    replace_literal_defaults(script, name, &word.written, purpose)
+}
+
+/// Replaces the `secret` in each `${PIN:-secret}` in `word` with a password variable, unless it is
+/// a documented default password.
+fn replace_literal_defaults(
+    script: &mut ScriptWriter<'_>,
+    name: &ShellWord,
+    word: &str,
+    purpose: &str,
+) -> String {
+    let Some(pattern) = LITERAL_DEFAULT.as_ref() else {
+        // Without the pattern, replace the whole word, so that no password is copied.
+        return password_variable(script, name, None, purpose);
+    };
+    let replaced = pattern.replace_all(word, |expansion: &Captures<'_>| {
         let default = &expansion["default"];
         if is_published(script, default) {
             return expansion[0].to_owned();
@@ -149,9 +174,9 @@ fn password_variable(
     };
 
     script.note(&format!("Set {variable} before running this script. Passwords are not copied."));
-    let password = format!("\"${{{variable}:?}}\"");
+    let expansion = format!("\"${{{variable}:?}}\"");
     script.passwords.insert(variable, credential);
-    password
+    expansion
 }
 
 /// Returns a name such as `BOB_PASSWORD`, or `BOB_PASSWORD_2` if that is taken.
@@ -159,6 +184,7 @@ fn unused_variable(script: &ScriptWriter<'_>, name: &ShellWord, purpose: &str) -
     let user = name.value.as_deref().unwrap_or("USER");
     let user = user.replace(|c: char| !c.is_ascii_alphanumeric(), "_").to_ascii_uppercase();
     let mut base = format!("{user}_{purpose}");
+    // A variable's name can't start with a digit.
     if base.starts_with(|c: char| c.is_ascii_digit()) {
         base.insert_str(0, "HSM_");
     }

@@ -48,9 +48,11 @@ impl LoginState {
         if *current_role != role {
             return None;
         }
-        if current_name.value.is_some() && name.value.is_some() {
+        let are_both_literal = current_name.value.is_some() && name.value.is_some();
+        if are_both_literal {
             return if current_name.value == name.value { Some(String::new()) } else { None };
         }
+        // Identical expansions, such as `$ME` and `"$ME"`, name the same user.
         if current_name.text() == name.text() {
             return Some(String::new());
         }

@@ -1,7 +1,7 @@
 //! Translates `cloudhsm_mgmt_util` commands, whose arguments are positional.
 
 use super::key_use::{EVERY_KEY, attribute_name, attribute_query, boolean};
-use super::login::{password, role, variables};
+use super::login::{self, translate_password};
 use super::new_command::{CommandKind, NewCommand};
 use super::placeholders::contains_placeholder;
 use super::script::ScriptWriter;
@@ -10,6 +10,9 @@ use crate::shell::quoting::quoted;
 use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 use crate::tools::question::Question;
 use kmu_hsm::user::PASSWORD_LENGTH;
+
+/// The number of the quorum service that controls the commands that manage users.
+const USER_MANAGEMENT_SERVICE: &str = "3";
 
 /// Translates a `cloudhsm_mgmt_util` command. Returns `Ok(None)` if the rules for `key_mgmt_util`
 /// should handle it instead.
@@ -23,37 +26,41 @@ pub fn translate(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord])
     if command.questions_for(words).contains(&Question::SignedFile) {
         return Err(String::from("Use user change-mfa and login mfa-token-sign for -2fa."));
     }
+    // The length limits apply to new passwords, not to logins.
     if name != "loginHSM"
         && let Some(at) = command.password_in(words)
-        && let Some(password) = &words[at].value
-        && !PASSWORD_LENGTH.contains(&password.len())
-        && !contains_placeholder(password)
+        && has_invalid_length(&words[at])
     {
         return Err(String::from("The old tool rejected a password of this length."));
     }
 
-    let words: Vec<_> = command.values(words).map(|(at, _)| words[at].clone()).collect();
-    equivalent(script, command.name, &words)
+    let arguments: Vec<_> = command.values(words).map(|(at, _)| words[at].clone()).collect();
+    translate_valid_command(script, command.name, &arguments)
+}
+
+/// Whether a password is known to be too short or too long.
+fn has_invalid_length(password: &ShellWord) -> bool {
+    let Some(text) = &password.value else { return false };
+    !PASSWORD_LENGTH.contains(&text.len()) && !contains_placeholder(text)
 }
 
 /// The result of translating a command. `Ok(None)` means that there is no rule for it, and an error
 /// explains why it can't be translated.
 type Equivalent = Result<Option<NewCommand>, String>;
 
-fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
-    // The index of the argument that selects the translation, such as a user type or an attribute.
-    let decisive = match name {
-        "getUserInfo" | "loginHSM" | "createUser" | "changePswd" | "deleteUser" | "setMValue" => 0,
-        _ => 1,
-    };
-    if let Some(word) = words.get(decisive)
-        && word.value.is_none()
-    {
-        let word = &word.written;
-        return Err(format!("The translation depends on {word}. Replace it with a literal value."));
+/// Translates a command that has all of its required `arguments`.
+fn translate_valid_command(
+    script: &mut ScriptWriter<'_>,
+    name: &str,
+    arguments: &[ShellWord],
+) -> Equivalent {
+    if let Some(ShellWord { value: None, written }) = deciding_argument(name, arguments) {
+        return Err(format!(
+            "The translation depends on {written}. Replace it with a literal value."
+        ));
     }
 
-    let Some(command) = apply_rules(script, name, words)? else { return Ok(None) };
+    let Some(command) = apply_rules(script, name, arguments)? else { return Ok(None) };
     if script.login_state.needs_activation(command.kind) {
         return Err(String::from(
             "cloudhsm-cli can't do this until the cluster is activated. Run changePswd PRECO \
@@ -66,6 +73,16 @@ fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) ->
     Ok(Some(command))
 }
 
+/// The argument that selects a command's translation, such as a user type or an attribute.
+fn deciding_argument<'a>(name: &str, arguments: &'a [ShellWord]) -> Option<&'a ShellWord> {
+    match name {
+        "getUserInfo" | "loginHSM" | "createUser" | "changePswd" | "deleteUser" | "setMValue" => {
+            arguments.first()
+        }
+        _ => arguments.get(1),
+    }
+}
+
 fn apply_rules(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
     for translate in [user_command, key_command, cluster_command] {
         if let Some(command) = translate(script, name, words)? {
@@ -75,103 +92,85 @@ fn apply_rules(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -
     Ok(None)
 }
 
-/// Translates the commands that log in and manage users. Their arguments are
-/// `TYPE NAME [PASSWORD]`, except in `getUserInfo NAME [FILE]`.
-fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
-    Ok(Some(match name {
-        // A PRECO login translates to nothing, because `cluster activate` needs no login.
-        "loginHSM" if value(words, 0) == "PRECO" => {
-            script.login_state.begin_preco(&words[1]);
-            NewCommand::default()
+/// Translates the commands that log in and manage users.
+fn user_command(script: &mut ScriptWriter<'_>, name: &str, arguments: &[ShellWord]) -> Equivalent {
+    let command = match (name, arguments) {
+        ("loginHSM", [user_type, user, rest @ ..]) => {
+            log_in(script, user_type, user, given_password(rest))?
         }
-        "loginHSM" => {
-            let role = role(value(words, 0))?;
-            let login = variables(script, role, &words[1], password_argument(words))?;
-            script.login_state.begin(role, &words[1]);
-            NewCommand::new(CommandKind::Login, format!("export {login}"))
+        ("createUser", [user_type, user, rest @ ..]) => {
+            create_user(script, user_type, user, given_password(rest))?
         }
-        "createUser" if value(words, 0) == "PCO" => {
-            return Err(String::from("The old tool rejected this user type. Use CO."));
+        ("changePswd", [user_type, user, rest @ ..]) => {
+            change_password(script, user_type, user, given_password(rest))?
         }
-        "createUser" => {
-            let password = password(script, &words[1], password_argument(words), "PASSWORD");
-            let user = user(value(words, 0), written(words, 1))?;
-            NewCommand::cli(&format!("user create {user} --password {password}"))
+        ("deleteUser", [user_type, user, ..]) => {
+            NewCommand::cli(&format!("user delete {}", user_options(user_type, user)?))
         }
-        "changePswd" => {
-            change_password(script, value(words, 0), &words[1], password_argument(words))?
+        ("getUserInfo", [user, file @ ..]) => {
+            to_file(describe_user(user.value_or_empty())?, file.first())
         }
-        "deleteUser" => {
-            NewCommand::cli(&format!("user delete {}", user(value(words, 0), written(words, 1))?))
-        }
-        "unlockUser" => {
+        ("unlockUser", _) => {
             return Err(String::from("To unlock a user, run user change-password as an admin."));
         }
-        "getUserInfo" => {
-            if value(words, 0).contains(['"', '\\']) {
-                return Err(String::from("This is not a valid user name."));
-            }
-            let user =
-                quoted(&format!(".data.users[] | select(.username == \"{}\")", value(words, 0)));
-            // With `-e`, a missing user is a failure, as it was in the old tool.
-            let list = format!("user list | jq -e {user}");
-            to_file(NewCommand::anonymous(&list), words.get(1))
-        }
         _ => return Ok(None),
-    }))
+    };
+    Ok(Some(command))
 }
 
-/// Translates the commands that manage keys. Except in `findAllKeys`, the first argument is the
-/// key's handle.
-fn key_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
-    Ok(Some(match name {
-        "findAllKeys" => {
+/// Translates the commands that manage keys.
+fn key_command(script: &mut ScriptWriter<'_>, name: &str, arguments: &[ShellWord]) -> Equivalent {
+    let command = match (name, arguments) {
+        ("findAllKeys", [_user_id, _with_hash, file @ ..]) => {
             script.add_todo(
                 "key list shows every key that the user can access, and can't filter by owner.",
             );
             let list = format!("key list {EVERY_KEY}");
-            to_file(NewCommand::cli(&list), words.get(2))
+            to_file(NewCommand::cli(&list), file.first())
         }
-        "getKeyInfo" | "getAttribute" if script.login_state.is_admin() => {
+        ("getKeyInfo" | "getAttribute", _) if script.login_state.is_admin() => {
             return Err(String::from("This failed for an officer, which ended the session."));
         }
-        "getKeyInfo" => {
-            let key = script.key(&words[0]);
+        ("getKeyInfo", [handle, file @ ..]) => {
+            let key = script.key(handle);
             let list = format!("key list --verbose --filter {key} | jq -e '.data.matched_keys[0]'");
-            to_file(NewCommand::cli(&list), words.get(1))
+            to_file(NewCommand::cli(&list), file.first())
         }
-        "getAttribute" => {
-            let key = script.key(&words[0]);
-            let query = attribute_query(value(words, 1))?;
+        ("getAttribute", [handle, attribute_number, file @ ..]) => {
+            let key = script.key(handle);
+            let query = attribute_query(attribute_number.value_or_empty())?;
             let list = format!("key list --verbose --filter {key} | jq -r '{query}'");
-            to_file(NewCommand::cli(&list), words.get(2))
+            to_file(NewCommand::cli(&list), file.first())
         }
-        "setAttribute" => {
-            let key = script.key(&words[0]);
-            let attribute = attribute_name(value(words, 1))?;
-            let value = boolean(&words[2])?;
+        ("setAttribute", [handle, attribute_number, value, ..]) => {
+            let key = script.key(handle);
+            let attribute = attribute_name(attribute_number.value_or_empty())?;
+            let value = boolean(value)?;
             NewCommand::cli(&format!(
                 "key set-attribute --filter {key} --name {attribute} --value {value}"
             ))
         }
-        "shareKey" => {
-            let verb = if boolean(&words[2])? { "share" } else { "unshare" };
-            let key = script.key(&words[0]);
-            let user = script.user(value(words, 1))?;
+        ("shareKey", [handle, user_id, is_shared, ..]) => {
+            let verb = if boolean(is_shared)? { "share" } else { "unshare" };
+            let key = script.key(handle);
+            let user = script.user(user_id.value_or_empty())?;
             NewCommand::cli(&format!(
                 "key {verb} --filter {key} --username {user} --role crypto-user"
             ))
         }
         _ => return Ok(None),
-    }))
+    };
+    Ok(Some(command))
 }
 
 /// Translates the cluster-wide commands: quorum settings, synchronization and server connections.
 fn cluster_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
     Ok(Some(match name {
         "setMValue" => {
-            let service = if words[0].is("3") { "user" } else { "quorum" };
-            let number = written(words, 1);
+            let [service_number, m_value, ..] = words else { return Ok(None) };
+            let service =
+                if service_number.is(USER_MANAGEMENT_SERVICE) { "user" } else { "quorum" };
+            let number = &m_value.written;
             NewCommand::cli(&format!(
                 "quorum token-sign set-quorum-value --service {service} --value {number}"
             ))
@@ -204,59 +203,103 @@ fn cluster_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord
     }))
 }
 
-/// The argument at index `at`, or an empty string if it is missing or only known at run time.
-fn value(words: &[ShellWord], at: usize) -> &str {
-    words.get(at).and_then(|word| word.value.as_deref()).unwrap_or_default()
-}
-
-fn written(words: &[ShellWord], at: usize) -> &str {
-    words.get(at).map_or("", |word| &word.written)
-}
-
 fn to_file(command: NewCommand, file: Option<&ShellWord>) -> NewCommand {
     let Some(file) = file else { return command };
     command.redirected(&file.written)
 }
 
+/// Translates `loginHSM` into an `export` of the credentials.
+fn log_in(
+    script: &mut ScriptWriter<'_>,
+    user_type: &ShellWord,
+    name: &ShellWord,
+    password: Option<&ShellWord>,
+) -> Result<NewCommand, String> {
+    // A PRECO login translates to nothing, because `cluster activate` needs no login.
+    if user_type.is("PRECO") {
+        script.login_state.begin_preco(name);
+        return Ok(NewCommand::default());
+    }
+
+    let role = login::role(user_type.value_or_empty())?;
+    let credentials = login::variables(script, role, name, password)?;
+    script.login_state.begin(role, name);
+    Ok(NewCommand::new(CommandKind::Login, format!("export {credentials}")))
+}
+
+/// Translates `createUser`.
+fn create_user(
+    script: &mut ScriptWriter<'_>,
+    user_type: &ShellWord,
+    name: &ShellWord,
+    password: Option<&ShellWord>,
+) -> Result<NewCommand, String> {
+    if user_type.is("PCO") {
+        return Err(String::from("The old tool rejected this user type. Use CO."));
+    }
+    let password_word = translate_password(script, name, password, "PASSWORD");
+    let options = user_options(user_type, name)?;
+    Ok(NewCommand::cli(&format!("user create {options} --password {password_word}")))
+}
+
+/// Translates `getUserInfo`.
+fn describe_user(name: &str) -> Result<NewCommand, String> {
+    if name.contains(['"', '\\']) {
+        return Err(String::from("This is not a valid user name."));
+    }
+    let query = quoted(&format!(".data.users[] | select(.username == \"{name}\")"));
+    // With `-e`, a missing user is a failure, as it was in the old tool.
+    Ok(NewCommand::anonymous(&format!("user list | jq -e {query}")))
+}
+
+/// Translates `changePswd`. `new_password` is `None` if the old tool prompted for it.
+///
+/// Changing the password of the precrypto officer (PRECO) activates the cluster, and makes that
+/// user an admin.
 fn change_password(
     script: &mut ScriptWriter<'_>,
-    user_type: &str,
+    user_type: &ShellWord,
     name: &ShellWord,
-    new: Option<&ShellWord>,
+    new_password: Option<&ShellWord>,
 ) -> Result<NewCommand, String> {
-    let is_preco = user_type == "PRECO";
-    let role = if is_preco { "admin" } else { role(user_type)? };
-    if new.is_none() {
-        // The old tool prompted for the new password. A variable may already stand for this user's
-        // prompted password, but it holds the old one. Change its entry so that `password` creates
-        // a new variable instead of reusing it.
-        for credential in script.passwords.values_mut() {
-            if credential.user == name.written && credential.password.is_none() {
-                credential.password = Some(String::new());
-            }
-        }
+    let is_preco = user_type.is("PRECO");
+    let role = if is_preco { "admin" } else { login::role(user_type.value_or_empty())? };
+    if new_password.is_none() {
+        retire_prompted_password(script, name);
     }
+    let password = translate_password(script, name, new_password, "NEW_PASSWORD");
 
-    let password = password(script, name, new, "NEW_PASSWORD");
+    // If this user is logged in, later commands need the new password.
     if let Some(condition) = script.login_state.condition(role, name) {
-        let login = variables(script, role, name, new)?;
-        script.login_state.log_in_again(format!("{condition}export {login}"));
+        let credentials = login::variables(script, role, name, new_password)?;
+        script.login_state.log_in_again(format!("{condition}export {credentials}"));
     }
 
-    let name = &name.written;
     if is_preco {
         return Ok(NewCommand::anonymous(&format!("cluster activate --password {password}")));
     }
     Ok(NewCommand::cli(&format!(
-        "user change-password --username {name} --role {role} --password {password}"
+        "user change-password --username {} --role {role} --password {password}",
+        name.written
     )))
 }
 
-fn user(user_type: &str, name: &str) -> Result<String, String> {
-    Ok(format!("--username {name} --role {}", role(user_type)?))
+/// Keeps [`translate_password`] from reusing the variable that stands for a user's prompted
+/// password, which holds the old one.
+fn retire_prompted_password(script: &mut ScriptWriter<'_>, name: &ShellWord) {
+    for credential in script.passwords.values_mut() {
+        if credential.user == name.written && credential.password.is_none() {
+            credential.password = Some(String::new());
+        }
+    }
+}
+
+fn user_options(user_type: &ShellWord, name: &ShellWord) -> Result<String, String> {
+    let role = login::role(user_type.value_or_empty())?;
+    Ok(format!("--username {} --role {role}", name.written))
 }
 
 /// Returns the password given on the command line, or `None` if it's omitted or `-hpswd`.
-fn password_argument(words: &[ShellWord]) -> Option<&ShellWord> {
-    words.get(2).filter(|word| !word.is("-hpswd"))
+fn given_password(after_user_name: &[ShellWord]) -> Option<&ShellWord> {
+    after_user_name.first().filter(|word| !word.is("-hpswd"))
 }

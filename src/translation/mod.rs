@@ -68,7 +68,8 @@ pub fn translate(
     let typography = typography::in_text(&String::from_utf8_lossy(&utf8(&bytes)));
 
     if shell_scripts::is_shell_script(&bytes) {
-        let (text, needs_attention) = shell_scripts::translate(&mut script, &bytes);
+        let text = shell_scripts::translate(&mut script, &bytes);
+        let needs_attention = script.needs_attention;
         return Ok(Translation { text, data: Some(data), needs_attention, typography });
     }
 
@@ -83,6 +84,7 @@ pub fn translate(
         script.is_handwritten = true;
         command_file::translate(&mut script, source.lines());
     }
-    let (text, needs_attention) = script.finish();
-    Ok(Translation { text: text.into_bytes(), data: None, needs_attention, typography })
+    let needs_attention = script.needs_attention;
+    let text = script.into_text().into_bytes();
+    Ok(Translation { text, data: None, needs_attention, typography })
 }

@@ -30,7 +30,7 @@ const SYMMETRIC_KEYS: [(&str, (&str, KeyType)); 2] =
 
 /// Translates `genSymKey`.
 pub fn symmetric_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
-    let (name, key_type) = flags.choice("-t", "", &SYMMETRIC_KEYS, "Use AES.")?;
+    let (algorithm, key_type) = flags.choice("-t", "", &SYMMETRIC_KEYS, "Use AES.")?;
     match key_type {
         KeyType::Aes => flags.check("-s", "16, 24 or 32", |size| matches!(size, 16 | 24 | 32))?,
         _ => flags.check("-s", "14 to 800 in FIPS mode", |size| (14..=800).contains(&size))?,
@@ -39,7 +39,8 @@ pub fn symmetric_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<New
     let size = flags.written("-s")?;
     let label = flags.written("-l")?;
     Ok(NewCommand::cli(&format!(
-        "key generate-symmetric {name} --label {label} --key-length-bytes {size} --attributes {}{}",
+        "key generate-symmetric {algorithm} --label {label} --key-length-bytes {size} \
+         --attributes {}{}",
         attributes(flags, Class::Secret, key_type)?,
         options(script, flags, "")?
     )))
@@ -49,12 +50,12 @@ pub fn symmetric_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<New
 pub fn rsa_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
     flags.check("-m", "2048 to 4096, in steps of 256", |bits| rsa_modulus_allowed(true, bits))?;
     flags.check("-e", "odd numbers from 65537", |number| number >= 65537 && number % 2 == 1)?;
-    let size = format!(
+    let algorithm = format!(
         "rsa --modulus-size-bits {} --public-exponent {}",
         flags.written("-m")?,
         flags.written("-e")?
     );
-    pair(script, flags, &size, KeyType::Rsa)
+    pair(script, flags, &algorithm, KeyType::Rsa)
 }
 
 /// Translates `genECCKeyPair`.
@@ -63,15 +64,17 @@ pub fn ec_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewComman
     pair(script, flags, &format!("ec --curve {curve}"), KeyType::Ec)
 }
 
+/// Builds the command that generates a key pair. `algorithm` includes its options, as in
+/// `ec --curve prime256v1`.
 fn pair(
     script: &mut ScriptWriter<'_>,
     flags: &Flags,
-    size: &str,
+    algorithm: &str,
     key_type: KeyType,
 ) -> Result<NewCommand, String> {
     let label = flags.written("-l")?;
     Ok(NewCommand::cli(&format!(
-        "key generate-asymmetric-pair {size} --public-label {label} --private-label {label} \
+        "key generate-asymmetric-pair {algorithm} --public-label {label} --private-label {label} \
          --public-attributes {} --private-attributes {}{}",
         attributes(flags, Class::Public, key_type)?,
         attributes(flags, Class::Private, key_type)?,
@@ -88,6 +91,7 @@ pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCom
     let is_supported = |curve: &Curve| CURVES.iter().any(|(_, name)| *name == curve.openssl_name);
     let key_type = match pem::read_public_key(&content) {
         Ok(key) if key.curve().is_some_and(is_supported) => KeyType::Ec,
+        // Only an RSA key has an exponent.
         Ok(key) if !key.public_exponent.is_empty() && key.modulus_bits >= 2048 => KeyType::Rsa,
         Ok(_) => {
             return Err(String::from(
@@ -115,21 +119,7 @@ pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCom
 /// Returns the `cloudhsm-cli` attributes for a new key, such as `extractable=false`. They permit
 /// the same operations as on a key created by `key_mgmt_util`.
 pub fn attributes(flags: &Flags, class: Class, key_type: KeyType) -> Result<String, String> {
-    let uses = initial_uses(class, key_type);
-    let mut assignments = Vec::new();
-    for (name, attribute) in BOOLEANS {
-        let Some(attribute) = attribute else { continue };
-        // `key_mgmt_util` can wrap with any RSA key that can encrypt.
-        let is_rsa_wrap =
-            matches!((class, key_type, attribute), (Class::Public, KeyType::Rsa, Attribute::Wrap));
-        let value = is_rsa_wrap || uses.contains(&attribute);
-        let cli_default =
-            class == Class::Secret && matches!(attribute, Attribute::Sign | Attribute::Verify);
-        if value != cli_default {
-            assignments.push(format!("{name}={value}"));
-        }
-    }
-
+    let mut assignments = usage_attributes(class, key_type);
     if class != Class::Public {
         if flags.has("-nex") {
             assignments.push(String::from("extractable=false"));
@@ -149,10 +139,34 @@ pub fn attributes(flags: &Flags, class: Class, key_type: KeyType) -> Result<Stri
     Ok(assignments.join(" "))
 }
 
-/// Builds the options shared by all commands that create keys. `half` is the prefix in quorum
+/// Returns assignments such as `encrypt=true` for the uses of a key in which `key_mgmt_util`
+/// differs from the defaults of `cloudhsm-cli`.
+fn usage_attributes(class: Class, key_type: KeyType) -> Vec<String> {
+    let uses = initial_uses(class, key_type);
+    let is_rsa_public = class == Class::Public && key_type == KeyType::Rsa;
+
+    let mut assignments = Vec::new();
+    for (name, attribute) in BOOLEANS {
+        let Some(attribute) = attribute else { continue };
+        // `key_mgmt_util` can wrap with any RSA key that can encrypt.
+        let is_allowed =
+            uses.contains(&attribute) || (is_rsa_public && attribute == Attribute::Wrap);
+        let cli_default =
+            class == Class::Secret && matches!(attribute, Attribute::Sign | Attribute::Verify);
+        if is_allowed != cli_default {
+            assignments.push(format!("{name}={is_allowed}"));
+        }
+    }
+    assignments
+}
+
+/// Builds the options shared by all commands that create keys. `prefix` goes into the quorum
 /// option names: `private-` for a key pair, and empty otherwise.
-pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Result<String, String> {
-    let mut options = String::new();
+pub fn options(
+    script: &mut ScriptWriter<'_>,
+    flags: &Flags,
+    prefix: &str,
+) -> Result<String, String> {
     if flags.has("-sess") {
         script.add_todo(
             "Delete this key when you no longer need it. It is now persistent, because a session \
@@ -169,19 +183,21 @@ pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Resu
         return Err(String::from("The old tool rejected -timeout without -min_srv."));
     }
 
+    let mut options = String::new();
     if flags.has("-u") {
         options += " --share-crypto-users";
         for id in flags.literal_value("-u")?.split(',') {
             options += &format!(" {}", script.user(id)?);
         }
     }
+    // An M value of 0 or 1 means that the key needs no quorum.
     if let Some(number) = flags.get("-m_value")
         && !number.is("0")
         && !number.is("1")
     {
         let number = &number.written;
         options += &format!(
-            " --manage-{half}key-quorum-value {number} --use-{half}key-quorum-value {number}"
+            " --manage-{prefix}key-quorum-value {number} --use-{prefix}key-quorum-value {number}"
         );
     }
     if ["-min_srv", "-timeout", "-attest"].iter().any(|flag| flags.has(flag)) {

@@ -70,10 +70,12 @@ impl Variables {
     /// escaped, but the `$` in `pa$word` is.
     pub fn heredoc_line(&mut self, line: &str) -> String {
         let Some(pattern) = NAMED.as_ref() else { return escaped(line) };
+        // Put each variable's name between two marks, so that it survives the escaping.
         let marked = pattern.replace_all(line, |placeholder: &Captures<'_>| {
             format!("{MARK}{}{MARK}", self.for_placeholder(&placeholder[1]))
         });
 
+        // Quote the expansions, whose values may contain spaces, unless the line has quotes.
         let quote = if line.contains(['"', '\'']) { "" } else { "\"" };
         let mut words = Vec::new();
         for word in marked.split(' ') {
@@ -119,6 +121,7 @@ pub fn escaped(text: &str) -> String {
 /// Turns each name between two [`MARK`]s into an expansion, and escapes the rest of `word`.
 fn with_expansions(word: &str) -> String {
     let parts: Vec<_> = word.split(MARK).collect();
+    // A word that is just one name needs no braces.
     if let ["", name, ""] = parts[..] {
         return format!("${name}");
     }

@@ -15,16 +15,22 @@ pub fn after_prompt(line: &str) -> Option<&str> {
 /// Classifies a line of a session. Besides the SDK 3 tools' own prompts, this recognizes ones that
 /// people write by hand, such as `> ` and `cloudhsm> `.
 pub fn classify(line: &str) -> LineKind {
-    match LineKind::classify(line) {
-        LineKind::Output(text) if !line.starts_with('\\') => match after_prompt(&text) {
-            Some(typed) => LineKind::Prompt(typed.to_owned()),
-            // Word processors substitute characters such as curly quotes, which can hide a prompt
-            // or command name. Check again with their plain equivalents.
-            None if after_prompt(&as_typed(&text)).is_some() => LineKind::Prompt(text),
-            None => LineKind::Output(text),
-        },
-        kind => kind,
+    let kind = LineKind::classify(line);
+    // A leading backslash marks a line as output, whatever it looks like.
+    if !matches!(kind, LineKind::Output(_)) || line.starts_with('\\') {
+        return kind;
     }
+    if let Some(command) = after_prompt(line) {
+        return LineKind::Prompt(command.to_owned());
+    }
+
+    // Word processors substitute characters such as curly quotes, which can hide a prompt or a
+    // command name. Such a line counts as input too, and is kept whole.
+    let plain_line = as_typed(line);
+    if after_prompt(&plain_line).is_some() {
+        return LineKind::Prompt(line.to_owned());
+    }
+    kind
 }
 
 pub fn contains_prompt(source: &Recording) -> bool {
@@ -49,16 +55,21 @@ pub fn after_bullet(line: &str) -> Option<&str> {
     markers.iter().find_map(|marker| after_number.strip_prefix(marker)).map(str::trim_start)
 }
 
+/// Returns the input that follows a bullet, an informal prompt such as `>`, or both.
 fn after_other_prompt(line: &str) -> Option<&str> {
     let line = line.trim_matches([' ', '\t']);
-    let typed = match after_bullet(line) {
+    let input = match after_bullet(line) {
         Some(item) => strip_informal_prompt(item).unwrap_or(item),
         None => strip_informal_prompt(line)?,
     };
 
     // Output can look like a prompt too, so require a known command, `y` or `n`.
-    let first = typed.split(' ').next().unwrap_or_default();
-    if command_names::is_known(first) || ["y", "n"].contains(&first) { Some(typed) } else { None }
+    let first_word = input.split(' ').next().unwrap_or_default();
+    if command_names::is_known(first_word) || ["y", "n"].contains(&first_word) {
+        Some(input)
+    } else {
+        None
+    }
 }
 
 /// Strips a prompt such as `>`, `cloudhsm>` or `command:`.

@@ -56,6 +56,7 @@ fn starts_like_sentence(text: &str) -> bool {
 
 /// Whether a line has inline code of several words, or names an SDK 3 command with its arguments.
 pub fn quotes_command(line: &str) -> bool {
+    // Every second piece lies between two backticks.
     let mut code_spans = line.split('`').skip(1).step_by(2);
     if line.contains("``") || code_spans.any(|code| code.trim().contains(' ')) {
         return true;
@@ -67,7 +68,7 @@ pub fn quotes_command(line: &str) -> bool {
         .map(|word| word.trim_start_matches('_'))
         .filter(|word| !word.is_empty())
         .collect();
-    words.windows(2).any(|pair| is_call(pair[0], pair[1]))
+    words.array_windows().any(|[name, argument]| is_call(name, argument))
 }
 
 /// Whether two words of a sentence look like an SDK 3 command and its first argument.
@@ -95,22 +96,23 @@ fn is_remark(text: &str) -> bool {
         return false;
     }
 
-    let is_instruction = is_among(FIRST_WORDS, first) && words.len() > 1;
-    let has_phrase = words.windows(2).any(|pair| is_english_phrase(pair[0], pair[1]));
+    let is_instruction = is_listed_in_any_case(FIRST_WORDS, first) && words.len() > 1;
+    let has_phrase = words.array_windows().any(|[word, next]| is_english_phrase(word, next));
     ends_like_sentence(text) || is_instruction || has_phrase
 }
 
 fn starts_like_command(first: &str, second: Option<&str>) -> bool {
-    let continues_with = |list| second.is_some_and(|word| is_among(list, word));
+    let continues_with = |list| second.is_some_and(|word| is_listed_in_any_case(list, word));
     // "sign the file" is a sentence, although `sign` is a command.
     let is_for_tool = command_names::is_known(first) && !continues_with(FUNCTION_WORDS);
     let is_shell_branch = first == "then" && continues_with(SHELL_WORDS);
-    is_among(SHELL_WORDS, first) || is_for_tool || is_shell_branch
+    is_listed_in_any_case(SHELL_WORDS, first) || is_for_tool || is_shell_branch
 }
 
 /// Matches two words such as "the key" or "as admin".
 fn is_english_phrase(first: &str, second: &str) -> bool {
-    (is_among(FUNCTION_WORDS, first) || is_among(SHORT_WORDS, first)) && second.len() > 1
+    (is_listed_in_any_case(FUNCTION_WORDS, first) || is_listed_in_any_case(SHORT_WORDS, first))
+        && second.len() > 1
 }
 
 /// Whether a line without a prompt starts a shell command: it names a common program or a path, or
@@ -120,6 +122,7 @@ pub fn is_shell_command(line: &str) -> bool {
     let Some((first, arguments)) = words.split_first() else { return false };
 
     let is_assignment = first.split_once('=').is_some_and(|(name, _)| is_variable_name(name));
+    // These come first, because their text may well read like prose.
     if is_listed(PRINTERS, first) || is_assignment {
         return true;
     }
@@ -137,10 +140,12 @@ pub fn is_shell_command(line: &str) -> bool {
 
 /// Whether a line, whose words are `first` and `rest`, is English even if `first` names a program.
 fn reads_like_prose(line: &str, first: &str, rest: &[&str]) -> bool {
+    // A word such as "the", before any quoted text.
     let mut unquoted = rest.iter().take_while(|word| !word.contains(['"', '\'']));
-    if unquoted.any(|word| is_among(FUNCTION_WORDS, word)) {
+    if unquoted.any(|word| is_listed_in_any_case(FUNCTION_WORDS, word)) {
         return true;
     }
+    // Closing punctuation, unless it may belong to a shell comment.
     if !line.contains('#') && ends_like_sentence(line) {
         return true;
     }
@@ -186,10 +191,13 @@ pub fn is_tool_command(line: &str) -> bool {
     let mut words = prompts::after_prompt(line).unwrap_or(line).split_whitespace();
     let name = words.next().unwrap_or_default();
     match words.next() {
+        // For example, `deleteKey -k 7` or `sign -f data`.
         Some(argument) if is_option(argument) => {
             is_camel_case(name) || command_names::is_known(name)
         }
+        // For example, `createUser CU bob`.
         Some(argument) => is_camel_case(name) && is_user_type(argument),
+        // For example, `listUsers`.
         None => is_camel_case(name) && command_names::is_known(name),
     }
 }
@@ -209,19 +217,23 @@ pub fn comment(line: &str) -> String {
 /// `secret` in "Run createUser CU bob secret". Abbreviations that `cloudhsm_mgmt_util` accepts
 /// count too. A word that starts with `<`, `$` or `-` is left as is.
 pub fn masked(line: &str) -> String {
-    let ends = line.match_indices(char::is_whitespace);
-    let mut passwords: Vec<_> = ends.filter_map(|(end, _)| password_after(line, end)).collect();
+    let word_ends = line.match_indices(char::is_whitespace);
+    let mut passwords: Vec<_> =
+        word_ends.filter_map(|(end, _)| password_after(line, end)).collect();
     passwords.sort_by_key(|password| password.start);
 
     let mut text = String::new();
-    let mut copied = 0;
+    let mut copied_up_to = 0;
     for password in passwords {
-        if password.start >= copied && !line[password.clone()].starts_with(['<', '$', '-']) {
-            text = text + &line[copied..password.start] + MASK;
-            copied = password.end;
+        let overlaps_previous = password.start < copied_up_to;
+        let is_literal = !line[password.clone()].starts_with(['<', '$', '-']);
+        if is_literal && !overlaps_previous {
+            text += &line[copied_up_to..password.start];
+            text += MASK;
+            copied_up_to = password.end;
         }
     }
-    text + &line[copied..]
+    text + &line[copied_up_to..]
 }
 
 pub fn is_variable_name(text: &str) -> bool {
@@ -264,14 +276,16 @@ fn ends_with_password_command(text: &str) -> bool {
         return true;
     }
 
-    // Abbreviations such as `change` and `login` are English words too. They count as commands only
-    // at the start of a line or after a prompt.
-    let before = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
-    let name = &text[before.len()..];
-    let prefix = before.trim_end_matches(|c: char| c.is_whitespace() || c == '#');
-    let is_command =
-        name.contains(char::is_uppercase) || prefix.is_empty() || prefix.ends_with('>');
-    is_command && matches!(find(name), Lookup::Command(command) if command.takes_password())
+    let before_word = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
+    let last_word = &text[before_word.len()..];
+    let is_abbreviation =
+        matches!(find(last_word), Lookup::Command(command) if command.takes_password());
+
+    // Lowercase abbreviations such as `change` and `login` are English words too. They count as
+    // commands only at the start of a line or after a prompt.
+    let context = before_word.trim_end_matches(|c: char| c.is_whitespace() || c == '#');
+    let is_in_command_position = context.is_empty() || context.ends_with('>');
+    is_abbreviation && (last_word.contains(char::is_uppercase) || is_in_command_position)
 }
 
 /// Returns the range of the first argument after offset `from`. A quoted argument or a placeholder
@@ -339,7 +353,7 @@ fn is_listed(list: &str, word: &str) -> bool {
 }
 
 /// Like [`is_listed`], but ignores case.
-fn is_among(list: &str, word: &str) -> bool {
+fn is_listed_in_any_case(list: &str, word: &str) -> bool {
     list.split(' ').any(|entry| entry.eq_ignore_ascii_case(word))
 }
 

@@ -98,6 +98,7 @@ impl Command {
 /// Translates the commands of a recorded session into `script`. If a later command uses a newly
 /// created key, the script saves that key's `key-reference` in a shell variable.
 pub fn translate(script: &mut ScriptWriter<'_>, file: &Path, source: &Recording) {
+    // `kmu record` writes a `# kmu:` line.
     let is_recording =
         source.kinds().any(|line| matches!(line, LineKind::Comment(name, _) if name == "kmu"));
     script.is_handwritten = !is_recording;
@@ -105,17 +106,18 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &Path, source: &Recording)
     let lines = if is_recording {
         markdown::script_lines(&text)
     } else {
-        let (lines, has_todo) = markdown::lines(&text);
+        let markdown::Document { lines, has_todo } = markdown::read(&text);
         script.needs_attention |= has_todo;
         lines
     };
 
-    let steps = steps(&lines, is_recording);
+    let steps = split_into_steps(&lines, is_recording);
     let has_shell_commands = steps.iter().any(|step| matches!(step, Step::Shell(_)));
     script.begin(if has_shell_commands { SHEBANG } else { "#!/bin/sh" }, file);
     write_steps(script, &steps);
 }
 
+/// Translates each step, and writes it to `script`.
 fn write_steps(script: &mut ScriptWriter<'_>, steps: &[Step]) {
     let last_uses = last_uses(steps);
     let mut session = Session::new(LegacyTool::Keys, [], LineSyntax::Literal);
@@ -155,16 +157,16 @@ fn last_uses(steps: &[Step]) -> HashMap<&str, usize> {
 
 /// Splits a transcript into steps. If it came from `kmu record` (`is_recording`), the output lines
 /// are left out. Otherwise they may be prose or commands, so `text_step` classifies them.
-fn steps(lines: &[Line], is_recording: bool) -> Vec<Step> {
+fn split_into_steps(lines: &[Line], is_recording: bool) -> Vec<Step> {
     let mut steps = Vec::new();
-    // The index of the most recent command.
-    let mut latest = None;
-    let starts_tool = |line: &Line| line.text.strip_prefix("$ ").and_then(session_tool).is_some();
-    let shows_shell = lines.iter().any(starts_tool);
-    // Whether a `$` line goes to the system's shell, not to kmu's prompt.
-    let mut is_in_shell = shows_shell;
+    let mut last_command = None;
+    // If the transcript shows a tool being started, a `$` line outside the tool's sessions goes to
+    // the system's shell. Any other goes to kmu's prompt.
+    let shows_tool_start = lines.iter().any(starts_tool_from_shell);
+    let mut is_in_shell = shows_tool_start;
 
     for Line { text, place } in lines.iter().filter(|line| !line.trimmed().is_empty()) {
+        // Text outside the code blocks has already been turned into comments.
         if *place == Place::Outside {
             steps.push(Step::Comment(text.clone()));
             continue;
@@ -174,18 +176,18 @@ fn steps(lines: &[Line], is_recording: bool) -> Vec<Step> {
                 steps.push(Step::Comment(prose::comment(&line)));
             }
             LineKind::Prompt(line) if prompts::answer(&line).is_some() => {
-                add_output(&mut steps, latest, &line);
+                add_output(&mut steps, last_command, &line);
             }
             LineKind::Prompt(line) => {
-                is_in_shell = shows_shell && ["exit", "quit"].contains(&line.trim());
-                latest = Some(steps.len());
+                is_in_shell = shows_tool_start && ["exit", "quit"].contains(&line.trim());
+                last_command = Some(steps.len());
                 steps.push(Step::Command(Command::new(line, text)));
             }
             LineKind::Inspect(line) => steps.push(dollar_step(&line, is_in_shell)),
             LineKind::Comment(name, _) if REPLAY_SETTINGS.contains(&name.as_str()) => {}
             LineKind::Comment(name, value) => steps.push(comment_step(&name, &value)),
             LineKind::Output(line) => {
-                add_output(&mut steps, latest, &line);
+                add_output(&mut steps, last_command, &line);
                 if !is_recording {
                     steps.push(text_step(&line, is_in_shell));
                 }
@@ -193,6 +195,10 @@ fn steps(lines: &[Line], is_recording: bool) -> Vec<Step> {
         }
     }
     steps
+}
+
+fn starts_tool_from_shell(line: &Line) -> bool {
+    line.text.strip_prefix("$ ").and_then(session_tool).is_some()
 }
 
 /// Converts a `# NAME: VALUE` line, or an ordinary comment if `name` is empty.
@@ -222,6 +228,7 @@ fn add_output(steps: &mut [Step], latest: Option<usize>, line: &str) {
 /// because it has a placeholder, it is commented out under a TODO.
 fn dollar_step(command: &str, is_in_shell: bool) -> Step {
     let program = command.split(' ').next().unwrap_or_default();
+    // Inside a session, these are kmu's own versions of the programs.
     let is_built_in = !is_in_shell && ["cat", "cmp", "ls"].contains(&program);
     let todo = if KMU_ONLY.contains(&program) || is_built_in {
         format!("This line {}", table::DOLLAR_LINE_TODO)
@@ -243,20 +250,33 @@ fn text_step(line: &str, is_in_shell: bool) -> Step {
         return dollar_step(command.trim(), is_in_shell);
     }
 
-    // The SDK 3 tools' usage messages contain example commands. They are indented, except for the
-    // syntax line.
-    let is_indented_output = !is_in_shell && line.starts_with([' ', '\t']);
-    let is_output = is_indented_output || text.starts_with("Syntax:");
-    let is_clearly_command = prose::is_tool_command(text) && text.contains(' ');
-    let may_be_command = !is_output && (prose::may_be_command(text) || prose::quotes_command(text));
-    let starts_tool = session_tool(text).is_some();
-
     let comment = prose::comment(line.trim_end());
-    if (is_clearly_command || may_be_command) && !starts_tool {
+    if may_need_to_run(line, is_in_shell) {
         Step::Todo(prose::UNCLEAR.to_owned(), comment)
     } else {
         Step::Comment(comment)
     }
+}
+
+/// Whether a line without any prompt may be a command that the translated script needs.
+fn may_need_to_run(line: &str, is_in_shell: bool) -> bool {
+    let text = line.trim();
+    let only_starts_tool = session_tool(text).is_some();
+    if only_starts_tool {
+        return false;
+    }
+    let has_arguments = text.contains(' ');
+    if prose::is_tool_command(text) && has_arguments {
+        return true;
+    }
+
+    // The SDK 3 tools' usage messages contain example commands. They are indented, except for the
+    // syntax line.
+    let is_indented_output = !is_in_shell && line.starts_with([' ', '\t']);
+    if is_indented_output || text.starts_with("Syntax:") {
+        return false;
+    }
+    prose::may_be_command(text) || prose::quotes_command(text)
 }
 
 /// Writes a translated command, and saves the references of the `used` keys that it creates.
@@ -281,14 +301,16 @@ fn translate_for_shell(script: &mut ScriptWriter<'_>, command: &str) {
         return;
     }
 
+    // Translate the command as a script of its own, and copy that without the line that stops an
+    // unfinished script.
     let mut separate_script = ScriptWriter::new(script.users);
-    let (text, has_todo) = shell_scripts::translate(&mut separate_script, command.as_bytes());
+    let text = shell_scripts::translate(&mut separate_script, command.as_bytes());
     for line in String::from_utf8_lossy(&text).lines() {
         if line.trim() != TODO_GUARD.trim() {
             script.write(line);
         }
     }
-    script.needs_attention |= has_todo;
+    script.needs_attention |= separate_script.needs_attention;
 }
 
 /// Finds the new keys in a line of `key_mgmt_util` output.

@@ -142,7 +142,8 @@ impl<'a> ScriptWriter<'a> {
         self.text.push('\n');
     }
 
-    fn write_comments(&mut self, indent: &str) {
+    /// Writes the pending comments.
+    pub fn write_comments(&mut self, indent: &str) {
         for comment in self.take_comments() {
             self.text += &comment_lines(&comment, indent);
         }
@@ -155,8 +156,8 @@ impl<'a> ScriptWriter<'a> {
             return self.write_comments("");
         }
 
-        if !self.is_for_shell && !self.has_credentials && command.kind == CommandKind::Authenticated
-        {
+        let lacks_login = command.kind == CommandKind::Authenticated && !self.has_credentials;
+        if lacks_login && !self.is_for_shell {
             self.has_credentials = true;
             self.text += REQUIRE_LOGIN;
         }
@@ -166,9 +167,9 @@ impl<'a> ScriptWriter<'a> {
         self.write(&command_lines(&command.text, ""));
     }
 
-    /// Returns the finished script, and whether it contains TODOs.
-    pub fn finish(self) -> (String, bool) {
-        (self.text, self.needs_attention)
+    /// Returns the finished script.
+    pub fn into_text(self) -> String {
+        self.text
     }
 
     /// Returns a `cloudhsm-cli` filter that selects the key with this handle.
@@ -180,7 +181,7 @@ impl<'a> ScriptWriter<'a> {
             return format!("key-reference=\"${variable}\"");
         }
 
-        let filter = format!("key-reference={}", quoted(value));
+        // Nothing shows where this literal handle came from, so ask the user to check it, once.
         let todo = format!(
             "Check that key {value} is the right key, here and below: cloudhsm-cli key list \
              --verbose --filter key-reference={value} shows it. You can also select a key with \
@@ -189,11 +190,12 @@ impl<'a> ScriptWriter<'a> {
         if self.emitted.insert(todo.clone()) {
             self.add_todo(&todo);
         }
-        filter
+        format!("key-reference={}", quoted(value))
     }
 
     /// The shell-quoted name of the user with this ID.
     pub fn user(&mut self, id: &str) -> Result<String, String> {
+        // User IDs start at 1.
         let index = id.parse::<usize>().ok().and_then(|id| id.checked_sub(1));
         let user = index.and_then(|index| self.users.get(index));
         let advice = "List your users in a cluster file and run kmu --cluster FILE translate.";

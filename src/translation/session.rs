@@ -52,16 +52,16 @@ impl<'a> Session<'a> {
         line: &str,
     ) -> Result<NewCommand, String> {
         let mut words = self.split(line).map_err(|reason| script.with_location(&reason))?;
-        if words.is_empty() {
+        let Some((first_word, arguments)) = words.split_first_mut() else {
             return Ok(NewCommand::default());
-        }
+        };
         if self.tool == LegacyTool::Users {
-            expand_abbreviation(&mut words[0]);
+            expand_abbreviation(first_word);
         }
-        let name = words[0].value.clone().unwrap_or_default();
-        self.update_state(&name, &words[1..])?;
+        let name = first_word.value_or_empty().to_owned();
+        self.update_state(&name, arguments)?;
 
-        let questions = self.questions(&name, &words[1..]);
+        let questions = self.questions(&name, arguments);
         let is_confirmed =
             self.read_answers(&questions).map_err(|reason| format!("{name}: {reason}"))?;
         if !is_confirmed {
@@ -71,6 +71,7 @@ impl<'a> Session<'a> {
             return Ok(NewCommand::default());
         }
 
+        // A login becomes variable assignments, whose expansions stay quoted.
         if self.tool == LegacyTool::Keys && name != "loginHSM" {
             restore_unquoted_expansions(&mut words, line);
         }
@@ -81,6 +82,7 @@ impl<'a> Session<'a> {
     fn update_state(&mut self, name: &str, arguments: &[ShellWord]) -> Result<(), &'static str> {
         match name {
             "exit" | "quit" if self.tool == LegacyTool::Keys => self.has_exited = true,
+            // Only a bare `quit` ends a `cloudhsm_mgmt_util` session.
             "quit" => self.has_exited = arguments.is_empty(),
             "loginHSM" if self.is_logged_in => {
                 return Err("loginHSM: The old tool rejected a second login without logoutHSM.");
@@ -129,15 +131,16 @@ impl<'a> Session<'a> {
         let max_passwords =
             questions.iter().filter(|question| matches!(question, Question::Password(_))).count();
         let answer = self.take_answer(question, max_passwords);
-        let is_yes = answer.and_then(|answer| question.is_yes(answer));
 
-        if question == Question::Confirmation {
-            is_yes
-                .ok_or("The old tool asked for confirmation, and ran nothing until it read y or n.")
-        } else if is_yes == Some(true) {
-            Ok(true)
-        } else {
-            Err("The old tool prompted for the value, which must be 1.")
+        match answer.and_then(|text| question.is_yes(text)) {
+            Some(true) => Ok(true),
+            _ if question == Question::Boolean => {
+                Err("The old tool prompted for the value, which must be 1.")
+            }
+            Some(false) => Ok(false),
+            None => {
+                Err("The old tool asked for confirmation, and ran nothing until it read y or n.")
+            }
         }
     }
 

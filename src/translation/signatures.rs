@@ -10,8 +10,16 @@ const RSA_HASHES: [&str; 5] = ["sha1", "sha256", "sha384", "sha512", "sha224"];
 /// The hash functions of the ECDSA mechanisms, numbers 15 to 19.
 const ECDSA_HASHES: [&str; 5] = ["sha1", "sha224", "sha256", "sha384", "sha512"];
 
+/// What the translations of `sign` and `verify` have in common.
+struct Operation {
+    /// The arguments of `cloudhsm-cli`, except for the signature's file.
+    arguments: String,
+    is_ecdsa: bool,
+}
+
+/// Translates `sign` into a pipeline that writes the signature to the `-out` file.
 pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
-    let (command, is_ecdsa) = with_key(script, flags, "sign")?;
+    let Operation { arguments, is_ecdsa } = read_operation(script, flags, "sign")?;
     if is_ecdsa {
         script.add_todo(
             "Check what reads this signature: it is now r and s concatenated, instead of DER. To \
@@ -23,27 +31,27 @@ pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, 
     // `read` fails if `cloudhsm-cli` produced no signature, so a failure doesn't create or truncate
     // the `-out` file.
     let command = NewCommand::cli(&format!(
-        "{command} | jq -r '.data.signature?' | \
+        "{arguments} | jq -r '.data.signature?' | \
          {{ read -r line && printf %s \"$line\" | base64 -d > {file}; }}"
     ));
     Ok(NewCommand { redirects: true, ..command })
 }
 
 pub fn verify(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
-    let (command, is_ecdsa) = with_key(script, flags, "verify")?;
+    let Operation { arguments, is_ecdsa } = read_operation(script, flags, "verify")?;
     if is_ecdsa {
         script
             .warn_of_file("This verifies signatures from cloudhsm-cli, but not DER-encoded ones.");
     }
-    Ok(NewCommand::cli(&format!("{command} --signature-path {}", flags.written("-s")?)))
+    Ok(NewCommand::cli(&format!("{arguments} --signature-path {}", flags.written("-s")?)))
 }
 
-/// Returns the arguments that both commands share, and whether the mechanism is ECDSA.
-fn with_key(
+/// Translates the mechanism, the key and the data file. `verb` is `sign` or `verify`.
+fn read_operation(
     script: &mut ScriptWriter<'_>,
     flags: &Flags,
     verb: &str,
-) -> Result<(String, bool), String> {
+) -> Result<Operation, String> {
     let number = flags.literal_value("-m")?;
     let unknown = || format!("There is no mechanism {number}.");
     let index: usize = number.parse().map_err(|_| unknown())?;
@@ -55,16 +63,22 @@ fn with_key(
     };
 
     let key = flags.get("-k").map(|key| script.key(key)).unwrap_or_default();
-    let mut command = format!(
+    let mut arguments = format!(
         "crypto {verb} {mechanism} --key-filter {key} --hash-function {hash} --data-path {}",
         flags.written("-f")?
     );
     if mechanism == "rsa-pkcs-pss" {
-        let bits: usize = hash.trim_start_matches("sha").parse().unwrap_or_default();
-        // The salt is as long as the digest. The number in the hash's name is that length in bits,
-        // except for `sha1`, whose digest is 20 bytes.
-        let length = if bits == 1 { 20 } else { bits / 8 };
-        command += &format!(" --mgf mgf1-{hash} --salt-length {length}");
+        let salt_length = digest_length(hash);
+        arguments += &format!(" --mgf mgf1-{hash} --salt-length {salt_length}");
     }
-    Ok((command, mechanism == "ecdsa"))
+    Ok(Operation { arguments, is_ecdsa: mechanism == "ecdsa" })
+}
+
+/// The length in bytes of the digest of a hash function such as `sha256`.
+fn digest_length(hash: &str) -> usize {
+    if hash == "sha1" {
+        return 20;
+    }
+    let bits: usize = hash.trim_start_matches("sha").parse().unwrap_or_default();
+    bits / 8
 }

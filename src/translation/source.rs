@@ -19,7 +19,7 @@ pub struct SourceFile {
 /// unchanged.
 #[derive(Debug)]
 pub struct TrailingData {
-    begin: Vec<u8>,
+    loaded_data: Vec<u8>,
     /// The open source file, positioned at the data that hasn't been read yet. `None` if the whole
     /// file was read.
     rest: Option<File>,
@@ -42,21 +42,22 @@ impl SourceFile {
             script = utf8(&script).to_vec();
         }
 
-        let begin = split_data(&mut script);
+        let loaded_data = split_data(&mut script);
         // Only appended data may go past the limit.
         let exceeds_limit = metadata.len() > MAX_LENGTH;
-        if exceeds_limit && (begin.is_empty() || script.is_empty()) {
+        let is_script_with_data = !script.is_empty() && !loaded_data.is_empty();
+        if exceeds_limit && !is_script_with_data {
             let reason = format!("it is longer than {MAX_LENGTH} bytes");
             return Err(io::Error::new(io::ErrorKind::FileTooLarge, reason));
         }
         let rest = if exceeds_limit { Some(file) } else { None };
-        Ok(Self { script, data: TrailingData { begin, rest } })
+        Ok(Self { script, data: TrailingData { loaded_data, rest } })
     }
 }
 
 impl TrailingData {
     pub fn write_to(mut self, output: &mut impl Write) -> io::Result<()> {
-        output.write_all(&self.begin)?;
+        output.write_all(&self.loaded_data)?;
         if let Some(rest) = &mut self.rest {
             io::copy(rest, output)?;
         }

@@ -11,6 +11,9 @@ use super::heredocs::{Flattened, Heredoc};
 /// The index of the node for the whole script.
 pub const ROOT: usize = 0;
 
+/// The value of [`Tree::parsed_until`] if there is no parse error.
+const FULLY_PARSED: usize = usize::MAX;
+
 /// The maximum depth of the syntax tree. Deeper nesting is treated as a parse error; the limit is
 /// far above what real scripts need.
 const MAX_DEPTH: usize = 200;
@@ -57,9 +60,17 @@ pub struct Tree<'a> {
     /// outside the ranges of the enclosing nodes.
     heredocs: Vec<Heredoc>,
     /// Node indexes, sorted by start offset.
-    order: Vec<usize>,
+    nodes_by_offset: Vec<usize>,
     /// Indexes the `word`, `command_name` and `variable_name` nodes by their text.
     names: HashMap<&'a str, Vec<usize>>,
+}
+
+/// The line break that ends a command.
+struct LineEnd {
+    /// The last node on the line.
+    node: usize,
+    /// The range from the end of `node` through the newline.
+    range: Range<usize>,
 }
 
 /// Whether `command` is valid shell syntax that doesn't continue on another line.
@@ -84,19 +95,21 @@ fn source_range(source: &str, flat: &Flattened, range: Range<usize>) -> Range<us
 }
 
 impl<'a> Tree<'a> {
+    /// Parses a script. If part of it can't be parsed, `parsed_until` says where that starts.
     pub fn read(source: &'a str) -> Self {
         let mut flat = Flattened::new(source);
         let mut tree = Self::parse(source, &flat.text);
         for _ in 0..MAX_TRIES {
-            let Some((_, line_end)) = tree.overlooked_line_end(&flat.text) else { break };
+            let Some(LineEnd { range, .. }) = tree.overlooked_line_end(&flat.text) else { break };
             // tree-sitter read past the newline that ends a command. Replace that newline with a
             // semicolon, padded to preserve offsets, and parse again.
-            let semicolon = format!("{:>width$}", ";", width = line_end.len());
-            flat.text.replace_range(line_end, &semicolon);
+            let semicolon = format!("{:>width$}", ";", width = range.len());
+            flat.text.replace_range(range, &semicolon);
             tree = Self::parse(source, &flat.text);
         }
 
-        if let Some((node, _)) = tree.overlooked_line_end(&flat.text) {
+        // Give up on whatever tree-sitter still gets wrong.
+        if let Some(LineEnd { node, .. }) = tree.overlooked_line_end(&flat.text) {
             tree.mark_unparsed_from(node);
         }
         if let Some(node) = (1..tree.nodes.len()).find(|node| tree.is_misparsed(*node)) {
@@ -137,10 +150,10 @@ impl<'a> Tree<'a> {
             source,
             nodes: Vec::new(),
             gaps: Vec::new(),
-            parsed_until: usize::MAX,
+            parsed_until: FULLY_PARSED,
             known: Rc::default(),
             heredocs: Vec::new(),
-            order: Vec::new(),
+            nodes_by_offset: Vec::new(),
             names: HashMap::new(),
         };
 
@@ -160,24 +173,27 @@ impl<'a> Tree<'a> {
     /// replaced, to offsets in the original script.
     fn return_to_source(&mut self, flat: Flattened) {
         let source = self.source;
-        if self.parsed_until != usize::MAX {
+        if self.parsed_until != FULLY_PARSED {
             // In a truncated script the error is past the end, so clamp it to the last byte.
-            let last = source.len().saturating_sub(1);
+            let last_byte = source.len().saturating_sub(1);
             let error = source_range(source, &flat, self.parsed_until..self.parsed_until);
-            self.parsed_until = error.start.min(last);
+            self.parsed_until = error.start.min(last_byte);
         }
         for node in &mut self.nodes {
             node.range = source_range(source, &flat, node.range.clone());
         }
 
-        if let Some(heredoc) = flat.unfinished() {
-            let statement =
-                self.top_level_nodes().rfind(|node| self.start(*node) <= heredoc).unwrap_or(ROOT);
+        // A statement with an unterminated here-document counts as a parse error.
+        if let Some(heredoc_offset) = flat.unfinished() {
+            let statement = self
+                .top_level_nodes()
+                .rfind(|node| self.start(*node) <= heredoc_offset)
+                .unwrap_or(ROOT);
             self.parsed_until = self.parsed_until.min(self.start(statement));
         }
 
-        self.order = (0..self.nodes.len()).collect();
-        self.order.sort_by_key(|at| self.nodes[*at].range.start);
+        self.nodes_by_offset = (0..self.nodes.len()).collect();
+        self.nodes_by_offset.sort_by_key(|at| self.nodes[*at].range.start);
         self.heredocs = flat.heredocs;
     }
 
@@ -191,24 +207,29 @@ impl<'a> Tree<'a> {
             return;
         }
 
-        let at = self.nodes.len();
+        let index = self.nodes.len();
         let kind = node.kind();
         let role = cursor.field_name().unwrap_or_default();
-        self.nodes.push(SyntaxNode { kind, role, range: node.byte_range(), parent, end: at + 1 });
+        self.nodes.push(SyntaxNode {
+            kind,
+            role,
+            range: node.byte_range(),
+            parent,
+            end: index + 1,
+        });
         if cursor.goto_first_child() {
-            self.add(cursor, at, depth + 1);
+            self.add(cursor, index, depth + 1);
             while cursor.goto_next_sibling() {
-                self.add(cursor, at, depth + 1);
+                self.add(cursor, index, depth + 1);
             }
             cursor.goto_parent();
         }
-        self.nodes[at].end = self.nodes.len();
+        // The node's subtree ends after the descendants that were just added.
+        self.nodes[index].end = self.nodes.len();
     }
 
     /// Finds the first place where tree-sitter wrongly continued a command onto the next line.
-    /// Returns the node before the line break, and the range from that node's end through the
-    /// newline.
-    fn overlooked_line_end(&self, text: &str) -> Option<(usize, Range<usize>)> {
+    fn overlooked_line_end(&self, text: &str) -> Option<LineEnd> {
         for node in 1..self.nodes.len() {
             if self.kind(node) == "comment" || !ONE_LINE.contains(&self.parent_kind(node)) {
                 continue;
@@ -218,7 +239,7 @@ impl<'a> Tree<'a> {
             if let Some(between) = text.get(end..self.start(next))
                 && let Some(newline) = terminating_newline(between)
             {
-                return Some((node, end..end + newline + 1));
+                return Some(LineEnd { node, range: end..end + newline + 1 });
             }
         }
         None
@@ -246,8 +267,9 @@ impl<'a> Tree<'a> {
         for node in 1..self.nodes.len() {
             let before = self.source[..self.start(node)].trim_end_matches([' ', '\t']);
             let starts_line = before.ends_with('\n') && !before.ends_with("\\\n");
-            if starts_line && before.len() > first_gap && self.allows_comment_before(node) {
-                self.gaps.push(before.len());
+            let line_start = before.len();
+            if starts_line && line_start > first_gap && self.allows_comment_before(node) {
+                self.gaps.push(line_start);
             }
         }
     }
@@ -341,7 +363,7 @@ impl<'a> Tree<'a> {
 
     pub fn heredoc(&self, redirection: usize) -> Option<&Heredoc> {
         let end = self.nodes[redirection].range.end;
-        self.heredocs.iter().find(|heredoc| heredoc.start.end == end)
+        self.heredocs.iter().find(|heredoc| heredoc.operator.end == end)
     }
 
     /// Whether the script is assumed to run in bash: its shebang says so, or it has none.
@@ -396,8 +418,8 @@ impl<'a> Tree<'a> {
 
     /// The innermost node that contains `byte`.
     pub fn node_at(&self, byte: usize) -> usize {
-        let after = self.order.partition_point(|at| self.nodes[*at].range.start <= byte);
-        let mut at = self.order.get(after.saturating_sub(1)).copied().unwrap_or_default();
+        let after = self.nodes_by_offset.partition_point(|at| self.nodes[*at].range.start <= byte);
+        let mut at = self.nodes_by_offset.get(after.saturating_sub(1)).copied().unwrap_or_default();
         while at != ROOT && self.nodes[at].range.end <= byte {
             at = self.parent(at);
         }

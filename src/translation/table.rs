@@ -90,21 +90,21 @@ pub fn translate_words(
     tool: LegacyTool,
     words: &[ShellWord],
 ) -> Result<NewCommand, String> {
-    let Some((name, words)) = words.split_first() else { return Ok(NewCommand::default()) };
-    let name = name.value.clone().unwrap_or_default();
+    let Some((first_word, arguments)) = words.split_first() else {
+        return Ok(NewCommand::default());
+    };
+    let name = first_word.value_or_empty();
 
-    match translate(script, tool, &name, words) {
-        Ok(command)
-            if script.is_handwritten && placeholders::has_leftover_placeholder(&command.text) =>
-        {
-            Err(format!("{name}: {}", placeholders::UNRESOLVED))
-        }
-        Ok(command) => Ok(NewCommand { text: with_attached_values(&command.text), ..command }),
-        Err(reason) if is_known(&name) => Err(format!("{name}: {reason}")),
-        // Don't prefix the error with an unknown command name, which may be a password typed in the
-        // wrong place.
-        Err(reason) => Err(reason),
+    let command = match translate(script, tool, name, arguments) {
+        Ok(command) => command,
+        Err(reason) if is_known(name) => return Err(format!("{name}: {reason}")),
+        // An unknown name isn't repeated, because it may be a password typed in the wrong place.
+        Err(reason) => return Err(reason),
+    };
+    if script.is_handwritten && placeholders::has_leftover_placeholder(&command.text) {
+        return Err(format!("{name}: {}", placeholders::UNRESOLVED));
     }
+    Ok(NewCommand { text: with_attached_values(&command.text), ..command })
 }
 
 /// Rewrites `--option value` as `--option=value` if the value may start with a hyphen, because
@@ -120,7 +120,9 @@ fn with_attached_values(command: &str) -> String {
                 && let Some(value) = words.next()
                 && may_start_with_hyphen(tree.text(value))
             {
-                rewritten.replace_range(tree.nodes[word].range.end..tree.start(value), "=");
+                // `=` takes the place of one space, so the tree's offsets remain valid.
+                let space = tree.range(word).end..tree.start(value);
+                rewritten.replace_range(space, "=");
             }
         }
     }
@@ -164,7 +166,15 @@ fn translate(
     {
         return Ok(command);
     }
+    apply_rule(script, name, words)
+}
 
+/// Translates a `key_mgmt_util` command by its rule in [`COMMANDS`].
+fn apply_rule(
+    script: &mut ScriptWriter<'_>,
+    name: &str,
+    words: &[ShellWord],
+) -> Result<NewCommand, String> {
     let Some(command) = commands::find(name) else {
         return Err(script.with_location("doesn't start with a known command. Check it."));
     };

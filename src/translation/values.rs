@@ -17,7 +17,7 @@ impl Tree<'_> {
         for assignment in self.all("variable_assignment") {
             if self.defines_constant(assignment)
                 && let Some(value_node) = self.after_name(assignment)
-                && let Some(value) = self.value(value_node, &known)
+                && let Some(value) = self.evaluate(value_node, &known)
                 && value.len() <= MAX_VALUE_LENGTH
             {
                 known.insert(self.name(assignment).to_owned(), value);
@@ -34,6 +34,7 @@ impl Tree<'_> {
             return false;
         }
         let name = self.name(assignment);
+        // Rule out `x+=…`.
         if !self.text(assignment).starts_with(&format!("{name}=")) {
             return false;
         }
@@ -56,10 +57,12 @@ impl Tree<'_> {
     }
 
     pub fn word(&self, at: usize) -> ShellWord {
-        ShellWord { value: self.value(at, &self.known), written: self.text(at).to_owned() }
+        ShellWord { value: self.evaluate(at, &self.known), written: self.text(at).to_owned() }
     }
 
-    fn value(&self, at: usize, known: &HashMap<String, String>) -> Option<String> {
+    /// Returns the value of the word at node `at`, given the `known` variables. Returns `None` if
+    /// it can't be determined without running the script.
+    fn evaluate(&self, at: usize, known: &HashMap<String, String>) -> Option<String> {
         let text = self.text(at);
         match self.kind(at) {
             // These characters may trigger glob, brace or tilde expansion.
@@ -71,31 +74,31 @@ impl Tree<'_> {
                 known.get(name).cloned()
             }
             "command_name" | "concatenation" => {
-                self.parts(at).map(|part| self.value(part, known)).collect()
+                self.parts(at).map(|part| self.evaluate(part, known)).collect()
             }
-            "string" => self.string(at, &|part| self.value(part, known), &str::to_owned),
+            "string" => self.string(at, &|part| self.evaluate(part, known), &str::to_owned),
             _ => None,
         }
     }
 
-    /// Evaluates a double-quoted string, applying `expansion` to each expansion and `plain` to the
-    /// text between them.
+    /// Evaluates a double-quoted string, applying `convert_expansion` to each expansion and
+    /// `convert_text` to the text between them.
     pub fn string(
         &self,
         at: usize,
-        expansion: &dyn Fn(usize) -> Option<String>,
-        plain: &dyn Fn(&str) -> String,
+        convert_expansion: &dyn Fn(usize) -> Option<String>,
+        convert_text: &dyn Fn(&str) -> String,
     ) -> Option<String> {
         let mut text = String::new();
         let mut plain_start = self.start(at) + 1; // Skip the opening quote.
         for part in self.parts(at).filter(|part| self.kind(*part) != "string_content") {
-            text += &plain(&self.string_content(plain_start..self.start(part)));
-            text += &expansion(part)?;
+            text += &convert_text(&self.string_content(plain_start..self.start(part)));
+            text += &convert_expansion(part)?;
             plain_start = self.range(part).end;
         }
 
         let closing_quote = self.range(at).end.saturating_sub(1);
-        Some(text + &plain(&self.string_content(plain_start..closing_quote)))
+        Some(text + &convert_text(&self.string_content(plain_start..closing_quote)))
     }
 
     /// Returns the unescaped text of a byte range inside a double-quoted string.

@@ -20,6 +20,11 @@ impl ShellWord {
         self.value.as_deref() == Some(text)
     }
 
+    /// The value, or an empty string if it is only known at run time.
+    pub fn value_or_empty(&self) -> &str {
+        self.value.as_deref().unwrap_or_default()
+    }
+
     /// The word without quotes around it.
     pub fn text(&self) -> &str {
         self.written.trim_matches('"')

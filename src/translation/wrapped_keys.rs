@@ -30,8 +30,14 @@ const KEY_TYPES: [(&str, (&str, Class, KeyType)); 5] = [
     ("31", ("aes", Class::Secret, KeyType::Aes)),
 ];
 
+const DEFAULT_MECHANISM: &str = "4";
+const DEFAULT_HASH: &str = "2";
+const DEFAULT_KEY_TYPE: &str = "31";
+const DEFAULT_TAG_SIZE: &str = "16";
+
+/// Translates `wrapKey`.
 pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
-    let (mechanism, options) = mechanism(script, flags)?;
+    let Mechanism { name: mechanism, options } = read_mechanism(script, flags)?;
     let payload = flags.get("-k").map(|key| script.key(key)).unwrap_or_default();
     let wrapping = flags.get("-w").map(|key| script.key(key)).unwrap_or_default();
     let file = flags.written("-out")?;
@@ -49,14 +55,15 @@ pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, 
     if mechanism != "aes-gcm" {
         return Ok(NewCommand::cli(&wrap));
     }
-    let iv = NewCommand::cli(&format!("{wrap} | jq -r .data.iv | sed 's/^0x//' | xxd -r -p"));
-    Ok(iv.redirected(flags.written("-iv_file")?))
+    // `cloudhsm-cli` prints the IV in its JSON, whereas the old tool wrote it to a file.
+    let print_iv = NewCommand::cli(&format!("{wrap} | jq -r .data.iv | sed 's/^0x//' | xxd -r -p"));
+    Ok(print_iv.redirected(flags.written("-iv_file")?))
 }
 
 /// Translates `unWrapKey`. `key_mgmt_util` can read the key's type and label from the file's
 /// header, but `cloudhsm-cli` needs them as options.
 pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
-    let (mechanism, mut options) = mechanism(script, flags)?;
+    let Mechanism { name: mechanism, mut options } = read_mechanism(script, flags)?;
     if mechanism == "aes-gcm" {
         options += &format!(" --iv {}", hexadecimal_of(flags.written("-iv_file")?));
     }
@@ -69,8 +76,10 @@ pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand
         );
     }
 
-    let (name, class, key_type) = flags.choice("-kt", "31", &KEY_TYPES, "Unwrap an AES key.")?;
+    let (key_type_class, class, key_type) =
+        flags.choice("-kt", DEFAULT_KEY_TYPE, &KEY_TYPES, "Unwrap an AES key.")?;
     if flags.has("-noheader") {
+        // Without a header, the flags must describe the key. `written` fails if one is missing.
         for required in ["-l", "-kc", "-kt"] {
             flags.written(required)?;
         }
@@ -81,20 +90,24 @@ pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand
 
     let label = flags.get("-l").map_or("unwrapped", |label| &label.written);
     Ok(NewCommand::cli(&format!(
-        "key unwrap {mechanism} --filter {wrapping} --data-path {} --key-type-class {name} \
-         --label {label} --attributes {}{}{options}",
+        "key unwrap {mechanism} --filter {wrapping} --data-path {} \
+         --key-type-class {key_type_class} --label {label} --attributes {}{}{options}",
         flags.written("-f")?,
         new_keys::attributes(flags, class, key_type)?,
         new_keys::options(script, flags, "")?
     )))
 }
 
-/// Returns the mechanism's name in `cloudhsm-cli`, and the options for its parameters.
-fn mechanism(
-    script: &mut ScriptWriter<'_>,
-    flags: &Flags,
-) -> Result<(&'static str, String), String> {
-    let name = flags.choice("-m", "4", &MECHANISMS, "Use aes-zero-pad.")?;
+/// A wrapping mechanism in `cloudhsm-cli`.
+struct Mechanism {
+    name: &'static str,
+    /// The options for its parameters, each with a leading space.
+    options: String,
+}
+
+/// Translates `-m` and the flags for the mechanism's parameters.
+fn read_mechanism(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<Mechanism, String> {
+    let name = flags.choice("-m", DEFAULT_MECHANISM, &MECHANISMS, "Use aes-zero-pad.")?;
     if name == "rsa-pkcs" {
         script.add_todo("In FIPS mode, cloudhsm-cli rejects rsa-pkcs. Use rsa-oaep.");
     }
@@ -107,21 +120,28 @@ fn mechanism(
         ));
     }
 
-    let mut options = String::new();
-    if matches!(name, "rsa-aes" | "rsa-oaep") {
-        let hash = flags.choice("-t", "2", &HASHES, "Use sha256.")?;
-        options = format!(" --hash-function {hash} --mgf mgf1-{hash}");
-    }
-    if name.ends_with("aes-gcm") {
-        let bytes = if flags.has("-tag_size") { flags.literal_value("-tag_size")? } else { "16" };
-        let bytes: u8 = bytes.parse().map_err(|_| format!("-tag_size can't be {bytes}."))?;
-        let bits = 8 * u32::from(bytes);
-        options = format!(" --tag-length-bits {bits}");
-        if let Some(file) = flags.get("-aad") {
-            options += &format!(" --aad {}", hexadecimal_of(&file.written));
+    let options = match name {
+        "rsa-aes" | "rsa-oaep" => {
+            let hash = flags.choice("-t", DEFAULT_HASH, &HASHES, "Use sha256.")?;
+            format!(" --hash-function {hash} --mgf mgf1-{hash}")
         }
+        "aes-gcm" | "cloudhsm-aes-gcm" => gcm_options(flags)?,
+        _ => String::new(),
+    };
+    Ok(Mechanism { name, options })
+}
+
+/// Translates `-tag_size`, which is in bytes, and `-aad`.
+fn gcm_options(flags: &Flags) -> Result<String, String> {
+    let tag_size =
+        if flags.has("-tag_size") { flags.literal_value("-tag_size")? } else { DEFAULT_TAG_SIZE };
+    let tag_bytes: u8 = tag_size.parse().map_err(|_| format!("-tag_size can't be {tag_size}."))?;
+
+    let mut options = format!(" --tag-length-bits {}", 8 * u32::from(tag_bytes));
+    if let Some(file) = flags.get("-aad") {
+        options += &format!(" --aad {}", hexadecimal_of(&file.written));
     }
-    Ok((name, options))
+    Ok(options)
 }
 
 /// Returns a shell expression that expands to a file's contents in hexadecimal. `tr` removes the

@@ -62,12 +62,13 @@ pub fn new_value(invocation: &Invocation, kind: &str) -> String {
 pub fn sole_command(tree: &Tree<'_>, function: usize) -> Option<usize> {
     let body = tree.after_name(function)?;
     let mut statement = tree.parts(body).next()?;
-    let is_last = tree.subtree(statement).end == tree.subtree(body).end;
-    if !is_last {
+    let is_only_statement = tree.subtree(statement).end == tree.subtree(body).end;
+    if !is_only_statement {
         return None;
     }
 
     if tree.kind(statement) == "redirected_statement" {
+        // The first part is the command. `2` is the file descriptor of standard error.
         let mut redirections = tree.parts(statement).skip(1);
         if !redirections.all(|redirection| tree.text(redirection).starts_with('2')) {
             return None;

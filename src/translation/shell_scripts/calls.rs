@@ -19,7 +19,7 @@ use crate::translation::syntax::{BLOCKS, Tree};
 use crate::translation::table;
 use crate::translation::word::ShellWord;
 
-const JSON: &str = "The output is now JSON. Update the commands that parse it.";
+const JSON_TODO: &str = "The output is now JSON. Update the commands that parse it.";
 
 /// SDK 3 commands that print key handles, each with the `jq` path to the key references in the
 /// output of its `cloudhsm-cli` equivalent.
@@ -31,8 +31,8 @@ const HANDLES: [(&str, &str); 6] = [
     ("importPubKey", ".data.key[\"key-reference\"]"),
     ("unWrapKey", ".data.key[\"key-reference\"]"),
 ];
-const STATUS: &str = "This command now exits with 1 on failure, whereas the old tool returned 0. \
-    Check the code that depends on its exit status.";
+const STATUS_TODO: &str = "This command now exits with 1 on failure, whereas the old tool \
+    returned 0. Check the code that depends on its exit status.";
 const ERREXIT_TODO: &str = "If this or a later command fails, set -e now stops the script, \
     whereas the old tool returned 0. Add || true to commands that are allowed to fail.";
 const EXIT_STATUS_NOTE: &str =
@@ -67,8 +67,13 @@ pub fn translate<'a>(
     translator.mark_variables();
 
     let CallTranslator { outputs, mut edits, .. } = translator;
-    outputs.mark(&mut edits, JSON);
+    outputs.mark(&mut edits, JSON_TODO);
     edits
+}
+
+/// Whether `command` has no effect as the translation of a `singlecmd` call.
+fn is_no_op(command: &NewCommand) -> bool {
+    matches!(command.kind, CommandKind::Nothing | CommandKind::Logout)
 }
 
 /// The kind of text that replaces a command.
@@ -109,6 +114,7 @@ struct CallTranslator<'a, 's, 'u> {
 }
 
 impl CallTranslator<'_, '_, '_> {
+    /// Translates the node `at`, unless that is already done or it reaches past a parse error.
     fn translate_node(&mut self, at: usize) {
         let node = &self.tree.nodes[at];
         if node.range.end >= self.tree.parsed_until || self.is_done[at] {
@@ -136,7 +142,8 @@ impl CallTranslator<'_, '_, '_> {
         let Some(value) = tree.after_name(at) else { return };
         let name = tree.name(at).to_owned();
         let position = tree.start(value);
-        if tree.source[..position].ends_with("+=") {
+        let appends = tree.source[..position].ends_with("+=");
+        if appends {
             return;
         }
         if let Some(tool) = aliases::looked_up_tool(tree, value) {
@@ -145,15 +152,18 @@ impl CallTranslator<'_, '_, '_> {
         }
 
         let Some(words) = aliases::words_in_value(tree, value) else { return };
-        let invocation = invocations::read(self.script, &words, &self.aliases);
+        let parsed = invocations::read(self.script, &words, &self.aliases);
+        // Take the comments even after a failure, so that they don't end up above a later command.
         let comments = self.script.take_comments();
-        let Ok(Some(invocation)) = invocation else { return };
+        let Ok(Some(invocation)) = parsed else { return };
         if !invocation.covers(&words) {
             return;
         }
 
         self.edits.explain(position, comments);
         self.edits.replace(tree.range(value), aliases::new_value(&invocation, tree.kind(value)));
+
+        // Flag a variable that held another kind of prefix before.
         let earlier = self.aliases.insert(name, invocation.kind);
         if earlier.is_some_and(|earlier| earlier != invocation.kind) {
             self.edits.add_todo(position, VARIABLE_TODO);
@@ -184,14 +194,14 @@ impl CallTranslator<'_, '_, '_> {
         let tree = self.tree;
         let Some(command) = aliases::sole_command(tree, at) else { return };
         let words = self.edits.words(command);
-        let Some((last, words)) = words.split_last() else { return };
+        let Some((last, prefix)) = words.split_last() else { return };
         let forwards_arguments = ["$@", "$*"].contains(&last.text());
         if !forwards_arguments {
             return;
         }
 
-        if let Ok(Some(invocation)) = invocations::read(self.script, words, &self.aliases)
-            && invocation.length == words.len()
+        if let Ok(Some(invocation)) = invocations::read(self.script, prefix, &self.aliases)
+            && invocation.length == prefix.len()
             && matches!(invocation.kind, InvocationKind::Single { .. })
         {
             let new = format!("{}{} {}", invocation.login, invocation.program, last.written);
@@ -202,6 +212,7 @@ impl CallTranslator<'_, '_, '_> {
         }
     }
 
+    /// Translates a command that parses a tool's output, sets up the client or calls a tool.
     fn translate_command(&mut self, at: usize) {
         self.outputs.translate_command(&mut self.edits, at);
         let words = self.edits.words(at);
@@ -209,18 +220,18 @@ impl CallTranslator<'_, '_, '_> {
             return self.replace_setup(at, &setup);
         }
 
-        match invocations::read(self.script, &words, &self.aliases) {
-            Ok(None) => {}
-            Err(reason) => self.leave_untranslated(at, &reason),
-            Ok(Some(invocation)) => match invocation.kind {
-                InvocationKind::Program(tool) => {
-                    self.translate_session(at, tool, &invocation, &words)
-                }
-                InvocationKind::Single { logs_in } => {
-                    self.translate_single(at, &invocation, logs_in, &words[invocation.length..]);
-                }
-                InvocationKind::Login => {}
-            },
+        let invocation = match invocations::read(self.script, &words, &self.aliases) {
+            Ok(Some(invocation)) => invocation,
+            Ok(None) => return,
+            Err(reason) => return self.leave_untranslated(at, &reason),
+        };
+        match invocation.kind {
+            InvocationKind::Program(tool) => self.translate_session(at, tool, &invocation, &words),
+            InvocationKind::Single { logs_in } => {
+                self.translate_single(at, &invocation, logs_in, &words[invocation.length..]);
+            }
+            // Without a tool in front of it, `loginHSM` isn't a call.
+            InvocationKind::Login => {}
         }
     }
 
@@ -233,6 +244,7 @@ impl CallTranslator<'_, '_, '_> {
         } else if is_statement {
             setup.commands.join(&format!(" &&\n{}  ", self.tree.indent(position)))
         } else {
+            // Inside a list or a pipeline, the commands must act as one.
             format!("{{ {}; }}", setup.commands.join(" && "))
         };
         self.replace_command(at, &text, Replacement::Plain);
@@ -259,44 +271,54 @@ impl CallTranslator<'_, '_, '_> {
             [] => Ok(NewCommand::cli("key list --max-items 1")),
             _ => table::translate_words(self.script, LegacyTool::Keys, words),
         };
-        let new = match translation {
-            Ok(new) => new,
+        let new_command = match translation {
+            Ok(new_command) => new_command,
             Err(reason) => return self.leave_untranslated(at, &reason),
         };
 
+        self.replace_single(at, invocation, &new_command);
+        self.update_consumers(at, &new_command, &ToolOutput::new(words, logs_in));
+
         let position = self.tree.start(at);
-        let is_no_op = matches!(new.kind, CommandKind::Nothing | CommandKind::Logout);
-        let text = if is_no_op {
-            String::from("true")
-        } else {
-            invocation.login.clone() + &new.text_with(&invocation.program)
-        };
-        let replacement = if new.redirects { Replacement::Redirecting } else { Replacement::Plain };
-        self.replace_command(at, &command_lines(&text, self.tree.indent(position)), replacement);
-        self.insert_pending_comments(at);
-
-        // A translation that writes to a file prints nothing. In that case, a pipeline or `$(…)`
-        // that reads its output gets a TODO instead of being translated.
-        let prints = !is_no_op && !new.redirects;
-        let consumers = self.flow.consumers(at);
-        let output = ToolOutput::new(words, logs_in);
-        let is_consumer_translated =
-            prints && self.outputs.translate_consumer(&mut self.edits, &output, &consumers.output);
-        if !is_consumer_translated {
-            self.explain_output(at, &consumers.output, Some(output.command));
-        }
-
-        self.explain_status(position, consumers.status);
         if self.edits.has_todo(position) {
             let old: String = words.iter().map(|word| format!(" {}", word.written)).collect();
             self.edits.explain(position, [format!("The old command was:{old}")]);
         }
     }
 
+    /// Replaces the `singlecmd` call at node `at` with its translation, `command`.
+    fn replace_single(&mut self, at: usize, invocation: &Invocation, command: &NewCommand) {
+        let text = if is_no_op(command) {
+            String::from("true")
+        } else {
+            invocation.login.clone() + &command.text_with(&invocation.program)
+        };
+        let indent = self.tree.indent(self.tree.start(at));
+        let replacement =
+            if command.redirects { Replacement::Redirecting } else { Replacement::Plain };
+        self.replace_command(at, &command_lines(&text, indent), replacement);
+        self.insert_pending_comments(at);
+    }
+
+    /// Translates, or adds TODOs for, the code that uses the output or the exit status of the call
+    /// at node `at`, which `command` replaces.
+    fn update_consumers(&mut self, at: usize, command: &NewCommand, old_output: &ToolOutput) {
+        let consumers = self.flow.consumers(at);
+
+        // Code that reads the output can be translated only if the new command prints something.
+        let prints = !is_no_op(command) && !command.redirects;
+        let is_translated = prints
+            && self.outputs.translate_consumer(&mut self.edits, old_output, &consumers.output);
+        if !is_translated {
+            self.explain_output(at, &consumers.output, Some(old_output.command));
+        }
+        self.explain_status(self.tree.start(at), consumers.status);
+    }
+
     /// Warns that the command at `position` now exits with 1 on failure, if anything would notice.
     fn explain_status(&mut self, position: usize, consumer: StatusConsumer) {
         match consumer {
-            StatusConsumer::Command => self.edits.add_todo(position, STATUS),
+            StatusConsumer::Command => self.edits.add_todo(position, STATUS_TODO),
             StatusConsumer::Shell if !self.has_errexit_todo => {
                 self.has_errexit_todo = true;
                 self.edits.add_todo(position, ERREXIT_TODO);
@@ -393,8 +415,8 @@ impl CallTranslator<'_, '_, '_> {
             return;
         }
 
-        let handle = HANDLES.iter().find(|(name, _)| Some(*name) == command);
-        let advice = match handle {
+        let handle_query = HANDLES.iter().find(|(name, _)| Some(*name) == command);
+        let advice = match handle_query {
             Some((_, path)) => {
                 format!(
                     " To print handles as before, use: jq -r '{path}' | xargs -r printf \
@@ -403,7 +425,7 @@ impl CallTranslator<'_, '_, '_> {
             }
             None => String::from(" On success, .error_code is 0."),
         };
-        self.edits.add_todo(self.tree.start(at), &format!("{JSON}{advice}"));
+        self.edits.add_todo(self.tree.start(at), &format!("{JSON_TODO}{advice}"));
     }
 
     /// Leaves a command untranslated, with a TODO above it.
@@ -417,9 +439,9 @@ impl CallTranslator<'_, '_, '_> {
         self.edits.explain(self.tree.start(at), self.script.take_comments());
     }
 
-    /// Replaces the command at node `at` with `new`, keeping the variable assignments and
-    /// redirections that `new` doesn't include.
-    fn replace_command(&mut self, at: usize, new: &str, replacement: Replacement<'_>) {
+    /// Replaces the command at node `at` with `new_text`, keeping the variable assignments and
+    /// redirections that `new_text` doesn't include.
+    fn replace_command(&mut self, at: usize, new_text: &str, replacement: Replacement<'_>) {
         let tree = self.tree;
         let mut assignments = String::new();
         let mut redirections = String::new();
@@ -436,13 +458,14 @@ impl CallTranslator<'_, '_, '_> {
         let is_redirected =
             !redirections.is_empty() || tree.parent_kind(at) == "redirected_statement";
         let command = if is_redirected && matches!(replacement, Replacement::Redirecting) {
-            format!("({assignments}{new}){redirections}")
+            format!("({assignments}{new_text}){redirections}")
         } else {
-            format!("{assignments}{new}{redirections}")
+            format!("{assignments}{new_text}{redirections}")
         };
 
+        // Delete the here-document or `echo … |` that fed the old command.
         if let Replacement::Session(input) = replacement {
-            for range in &input.positions {
+            for range in &input.ranges {
                 self.edits.replace(range.clone(), String::new());
             }
         }

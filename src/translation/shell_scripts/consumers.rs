@@ -47,7 +47,7 @@ pub struct Consumers {
 /// The results of analyzing a whole script.
 pub struct DataFlow<'a> {
     tree: &'a Tree<'a>,
-    /// Cached results of `function`, keyed by the shell function's name.
+    /// Cached results of `function_consumers`, keyed by the shell function's name.
     functions: RefCell<HashMap<&'a str, Consumers>>,
     /// The current recursion depth through function calls.
     depth: Cell<usize>,
@@ -83,35 +83,25 @@ const RUNNERS: [&str; 12] =
     [".", "bash", "command", "env", "eval", "exec", "sh", "source", "ssh", "su", "sudo", "xargs"];
 
 impl<'a> DataFlow<'a> {
+    /// Gathers the facts that apply to the whole script, such as its shell options and log files.
     pub fn analyze(tree: &'a Tree<'a>) -> Self {
-        let trap_words = words_of(tree, "trap");
-        let mut options = words_of(tree, "set");
-        options.extend(&trap_words);
-
-        // An `EXIT` trap can read the script's exit status from `$?`. Search the whole script for
-        // `$?`, because the trap may call a function that reads it.
-        let has_exit_trap = trap_words.contains(&"EXIT") || trap_words.contains(&"0");
-        let caller = if has_exit_trap && tree.source.contains("$?") {
-            StatusConsumer::Command
-        } else {
-            StatusConsumer::Caller
-        };
+        let shell_options = [words_of(tree, "set"), words_of(tree, "trap")].concat();
         let mut flow = Self {
             tree,
             functions: RefCell::default(),
             depth: Cell::new(0),
             logs: logs(tree),
-            has_errexit: has_errexit(tree, &options),
-            has_pipefail: options.contains(&"pipefail"),
+            has_errexit: has_errexit(tree, &shell_options),
+            has_pipefail: shell_options.contains(&"pipefail"),
             script_output: Consumer::Nobody,
             waits: tree.commands("wait").any(|wait| has_arguments(tree, wait)),
-            caller,
+            caller: script_status_consumer(tree),
         };
 
         // `exec > FILE` redirects the rest of the script.
         for exec in tree.commands("exec") {
             if !has_arguments(tree, exec)
-                && let Some(consumer) = flow.redirected(tree.parent(exec))
+                && let Some(consumer) = flow.redirection_consumer(tree.parent(exec))
             {
                 flow.script_output = consumer;
             }
@@ -149,49 +139,55 @@ impl<'a> DataFlow<'a> {
         nodes.take_while(|at| *at != ROOT).map(|at| (at, self.tree.parent(at)))
     }
 
-    /// Finds the consumer of a command's output. Walks up the syntax tree to the redirection, pipe,
-    /// substitution or function definition that determines where the output goes.
+    /// Finds the consumer of a command's output.
     fn output_consumer(&self, command: usize) -> Consumer {
         let tree = self.tree;
         // In `> a cmd > b`, `> a` belongs to the command node and `> b` to the enclosing statement.
         // The last redirection wins, so check the statement first.
         if tree.parent_kind(command) == "redirected_statement"
-            && let Some(consumer) = self.redirected(tree.parent(command))
+            && let Some(consumer) = self.redirection_consumer(tree.parent(command))
         {
             return consumer;
         }
-        if let Some(consumer) = self.redirected(command) {
+        if let Some(consumer) = self.redirection_consumer(command) {
             return consumer;
         }
+        self.enclosing_consumer(command)
+    }
 
+    /// Finds the consumer of a command that has no redirection of its own. Walks up the syntax tree
+    /// to the redirection, pipe, substitution or function that determines where the output goes.
+    fn enclosing_consumer(&self, command: usize) -> Consumer {
+        let tree = self.tree;
         // In a list such as `a && b > file`, only `b` is redirected, so track whether our command
         // is the last one in its list.
-        let mut is_last = true;
+        let mut is_last_in_list = true;
         // Track whether the output comes from our command alone. It doesn't in
         // `{ cmd; echo done; } | grep x`, for example.
-        let mut is_alone = true;
+        let mut is_only_output = true;
         for (at, parent) in self.ancestry(command) {
             let has_next = tree.next_sibling(at).is_some();
-            is_alone &= self.is_sole_output(parent, at);
+            is_only_output &= self.is_sole_output(parent, at);
             match tree.kind(parent) {
                 "redirected_statement" => {
-                    if is_last && let Some(consumer) = self.redirected(parent) {
+                    if is_last_in_list && let Some(consumer) = self.redirection_consumer(parent) {
                         return consumer;
                     }
-                    is_last = true;
+                    // Any redirection further out applies to this whole statement.
+                    is_last_in_list = true;
                 }
-                "pipeline" if has_next && is_alone => {
+                "pipeline" if has_next && is_only_output => {
                     return Consumer::Filters(tree.following_siblings(at).collect());
                 }
                 "pipeline" if has_next => return Consumer::Other,
-                "list" if has_next => is_last = false,
+                "list" if has_next => is_last_in_list = false,
                 "command_substitution" | "process_substitution" => {
                     return match self.assignment(parent) {
-                        Some(assignment) if is_alone => Consumer::Variable(assignment),
+                        Some(assignment) if is_only_output => Consumer::Variable(assignment),
                         _ => Consumer::Other,
                     };
                 }
-                "function_definition" => return self.function(tree.name(parent)).output,
+                "function_definition" => return self.function_consumers(tree.name(parent)).output,
                 _ => {}
             }
         }
@@ -220,8 +216,10 @@ impl<'a> DataFlow<'a> {
 
         match tree.kind(parent) {
             "redirected_statement" => Propagates(Nothing),
+            // Only the last stage of a pipeline determines its status, except with `pipefail`.
             "pipeline" if next_text.is_some() && self.has_pipefail => Propagates(Nothing),
             "pipeline" if next_text.is_some() => Ends(Nothing),
+            // `cmd || true` discards the status. Any other `&&` or `||` tests it.
             "list" if matches!(next_text, Some("true" | ":")) => Ends(Nothing),
             "list" if next_text.is_some() => Ends(Command),
             "negated_command" => Propagates(Command),
@@ -232,7 +230,8 @@ impl<'a> DataFlow<'a> {
                 }
                 _ => Ends(Nothing),
             },
-            "function_definition" => Ends(self.function(tree.name(parent)).status),
+            "function_definition" => Ends(self.function_consumers(tree.name(parent)).status),
+            // The condition of an `elif`, or of an `if` or a loop.
             "elif_clause" if tree.parts(parent).next() == Some(node) => Ends(Command),
             _ if tree.nodes[node].role == "condition" => Ends(Command),
             _ => self.status_flow_in_block(node),
@@ -242,20 +241,18 @@ impl<'a> DataFlow<'a> {
     /// What happens to the exit status of one statement in a sequence.
     fn status_flow_in_block(&self, statement: usize) -> StatusFlow {
         let tree = self.tree;
-        let mut consumer =
-            if self.has_errexit { StatusConsumer::Shell } else { StatusConsumer::Nothing };
-        // A block takes its exit status from its last statement.
+        let consumer = if self.is_status_read_after(statement) {
+            StatusConsumer::Command
+        } else if self.has_errexit {
+            StatusConsumer::Shell
+        } else {
+            StatusConsumer::Nothing
+        };
+
+        // A block or a branch takes its exit status from its last statement.
         let Some(next) = tree.next_sibling(statement) else {
             return StatusFlow::Propagates(consumer);
         };
-
-        let through_next = tree.range(statement).end..tree.range(next).end;
-        let following = tree.source.get(through_next).unwrap_or_default();
-        let is_awaited = self.waits && following.trim_start().starts_with('&');
-        if is_awaited || following.contains("$?") || following.contains("PIPESTATUS") {
-            consumer = StatusConsumer::Command;
-        }
-
         let ends_branch = matches!(tree.kind(next), "elif_clause" | "else_clause" | "case_item");
         let is_passed_on = matches!(tree.text(next), "exit" | "return");
         if ends_branch || is_passed_on {
@@ -263,6 +260,17 @@ impl<'a> DataFlow<'a> {
         } else {
             StatusFlow::Ends(consumer)
         }
+    }
+
+    /// Whether the next statement reads the exit status of `statement`, or `wait` may collect it.
+    fn is_status_read_after(&self, statement: usize) -> bool {
+        let tree = self.tree;
+        let Some(next) = tree.next_sibling(statement) else { return false };
+        let through_next = tree.range(statement).end..tree.range(next).end;
+        let following = tree.source.get(through_next).unwrap_or_default();
+
+        let is_awaited = self.waits && following.trim_start().starts_with('&');
+        is_awaited || following.contains("$?") || following.contains("PIPESTATUS")
     }
 
     /// Whether `statement` prints nothing but the output of its child `part`. False for a loop body
@@ -279,7 +287,7 @@ impl<'a> DataFlow<'a> {
     }
 
     /// How a shell function's output and exit status are used, over all of its calls.
-    fn function(&self, name: &'a str) -> Consumers {
+    fn function_consumers(&self, name: &'a str) -> Consumers {
         if let Some(cached) = self.functions.borrow().get(name) {
             return cached.clone();
         }
@@ -342,7 +350,7 @@ impl<'a> DataFlow<'a> {
     /// Returns the consumer of a statement's redirected output, or `None` if it isn't redirected.
     /// The consumer is `Nobody` for a target such as `/dev/null` or a log file, and `Other` if the
     /// output may be read later.
-    fn redirected(&self, statement: usize) -> Option<Consumer> {
+    fn redirection_consumer(&self, statement: usize) -> Option<Consumer> {
         let tree = self.tree;
         // The last redirection wins.
         let target =
@@ -365,6 +373,19 @@ impl<'a> DataFlow<'a> {
 /// Returns the words of every call to `command`.
 fn words_of<'a>(tree: &Tree<'a>, command: &str) -> Vec<&'a str> {
     tree.commands(command).flat_map(|call| tree.words(call)).map(|word| tree.text(word)).collect()
+}
+
+/// Returns what receives the exit status of the whole script.
+fn script_status_consumer(tree: &Tree<'_>) -> StatusConsumer {
+    // The shell accepts `0` for `EXIT`.
+    let has_exit_trap = words_of(tree, "trap").iter().any(|word| matches!(*word, "EXIT" | "0"));
+    // An `EXIT` trap can read the script's exit status from `$?`. Search the whole script for
+    // `$?`, because the trap may call a function that reads it.
+    if has_exit_trap && tree.source.contains("$?") {
+        StatusConsumer::Command
+    } else {
+        StatusConsumer::Caller
+    }
 }
 
 fn has_arguments(tree: &Tree<'_>, command: usize) -> bool {
@@ -413,29 +434,38 @@ fn logs<'a>(tree: &'a Tree<'a>) -> HashSet<&'a str> {
 /// Returns whether the script may read `file`. `writes` is the number of places known to write to
 /// it, and any further mention of the file counts as a read.
 fn is_read(tree: &Tree<'_>, file: &str, writes: usize) -> bool {
-    let mentions = |text: &str| tree.source.matches(text).count();
     let name = file.trim_matches(['"', '$', '{', '}']);
     if !file.contains(['$', '`']) {
         // For a path without expansions, search the script for just the file name, because the
         // directory may be written differently elsewhere.
-        return mentions(name.rsplit('/').next().unwrap_or(name)) > writes;
+        let base_name = name.rsplit('/').next().unwrap_or(name);
+        return tree.source.matches(base_name).count() > writes;
     }
 
     let is_one_variable = name.chars().all(|c| c.is_alphanumeric() || c == '_');
-    if !is_one_variable {
-        // The full value of a path such as `$dir/output.log` is unknown. Strip the expansions and
-        // search the script for the longest remaining word, here `output`.
-        let Ok(expansion) = Regex::new(EXPANSION) else { return true };
-        let fixed = expansion.replace_all(file, "/");
-        let is_separator = |c: char| !c.is_alphanumeric() && !"_-".contains(c);
-        let longest = fixed.split(is_separator).max_by_key(|word| word.len()).unwrap_or_default();
-        let occurrences = tree.source.split(is_separator).filter(|word| *word == longest);
-        return longest.is_empty() || occurrences.count() > writes;
+    if is_one_variable {
+        is_read_through_variable(tree, name, writes)
+    } else {
+        is_partly_known_path_read(tree, file, writes)
     }
+}
 
-    let variables = tree.named("variable_name", name);
-    let expansions = variables.filter(|at| tree.parent_kind(*at).ends_with("expansion"));
-    // For a path such as `$log`, assume that the file is read if `$log` is used for more than the
-    // known writes, or if its value appears outside the assignment.
-    expansions.count() > writes || tree.known.get(name).is_some_and(|path| mentions(path) > 1)
+/// Like [`is_read`], for a path such as `$log`. The file counts as read if the variable is used
+/// for more than the known writes, or if its value appears outside its assignment.
+fn is_read_through_variable(tree: &Tree<'_>, variable: &str, writes: usize) -> bool {
+    let mentions = tree.named("variable_name", variable);
+    let expansions = mentions.filter(|at| tree.parent_kind(*at).ends_with("expansion"));
+    expansions.count() > writes
+        || tree.known.get(variable).is_some_and(|path| tree.source.matches(path).count() > 1)
+}
+
+/// Like [`is_read`], for a path such as `$dir/output.log`. Searches the script for the longest word
+/// outside the expansions, here `output`.
+fn is_partly_known_path_read(tree: &Tree<'_>, path: &str, writes: usize) -> bool {
+    let Ok(expansion) = Regex::new(EXPANSION) else { return true };
+    let fixed = expansion.replace_all(path, "/");
+    let is_separator = |c: char| !c.is_alphanumeric() && !"_-".contains(c);
+    let longest = fixed.split(is_separator).max_by_key(|word| word.len()).unwrap_or_default();
+    let occurrences = tree.source.split(is_separator).filter(|word| *word == longest);
+    longest.is_empty() || occurrences.count() > writes
 }

@@ -9,6 +9,12 @@ use crate::translation::word::ShellWord;
 
 const TODO: &str = "TODO";
 
+pub struct EditedScript {
+    pub text: String,
+    /// Whether the edits added a TODO.
+    pub has_todo: bool,
+}
+
 pub struct Edits<'a> {
     tree: &'a Tree<'a>,
     /// Maps the start of each replaced range to its end and its replacement.
@@ -61,23 +67,24 @@ impl<'a> Edits<'a> {
         self.comments.get(&gap).into_iter().flatten().any(|comment| comment.starts_with(TODO))
     }
 
-    /// Returns the source text in the byte range `position`, with the replacements made so far.
-    pub fn text(&self, position: Range<usize>) -> String {
+    /// Returns the source text in the byte range `range`, with the replacements made so far.
+    pub fn text(&self, range: Range<usize>) -> String {
         let source = self.tree.source;
         let mut text = String::new();
-        let mut copied = position.start;
-        for (begin, (end, new)) in self.replaced.range(position.clone()) {
+        let mut copied_up_to = range.start;
+        for (begin, (end, replacement)) in self.replaced.range(range.clone()) {
             // Skip replacements inside a range that has already been replaced.
-            let Some(kept) = source.get(copied..*begin) else { continue };
+            let Some(kept) = source.get(copied_up_to..*begin) else { continue };
             text += kept;
             // `((` would start an arithmetic expression.
-            if text.ends_with('(') && new.starts_with('(') {
+            if text.ends_with('(') && replacement.starts_with('(') {
                 text.push(' ');
             }
-            text += new;
-            copied = *end;
+            text += replacement;
+            copied_up_to = *end;
         }
-        text + &source[copied..position.end.max(copied)]
+        // The last replacement may reach past the end of the range.
+        text + &source[copied_up_to..range.end.max(copied_up_to)]
     }
 
     /// Returns a command's name and arguments, with the replacements made so far.
@@ -87,19 +94,20 @@ impl<'a> Edits<'a> {
         words.map(|part| ShellWord { written: text(part), ..self.tree.word(part) }).collect()
     }
 
-    /// Returns the edited script and whether any TODO was added.
-    pub fn finish(&self) -> (String, bool) {
+    /// Applies the replacements, and inserts the comments.
+    pub fn finish(&self) -> EditedScript {
         let source = self.tree.source;
         let mut text = String::new();
-        let mut copied = 0;
-        for (gap, comments) in &self.comments {
-            text += &self.text(copied..*gap);
-            let indent = self.tree.indent(*gap);
+        let mut copied_up_to = 0;
+        for (line_start, comments) in &self.comments {
+            text += &self.text(copied_up_to..*line_start);
+            let indent = self.tree.indent(*line_start);
             text.extend(comments.iter().map(|comment| comment_lines(comment, indent)));
-            copied = *gap;
+            copied_up_to = *line_start;
         }
+        text += &self.text(copied_up_to..source.len());
 
         let has_todo = self.comments.values().flatten().any(|comment| comment.starts_with(TODO));
-        (text + &self.text(copied..source.len()), has_todo)
+        EditedScript { text, has_todo }
     }
 }

@@ -25,7 +25,7 @@ pub fn decode(bytes: &[u8]) -> String {
         }
         text.extend(chunk.invalid().iter().filter_map(escape));
     }
-    text.replace("\r\n", "\u{f70d}\n")
+    text.replace("\r\n", &format!("{CARRIAGE_RETURN}\n"))
 }
 
 /// Converts text from [`decode`] back to bytes, restoring invalid UTF-8 and carriage returns.

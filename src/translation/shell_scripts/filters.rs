@@ -41,6 +41,7 @@ pub fn translate(
     is_status_used: bool,
 ) -> Option<String> {
     let runs = simulate(output, filters, Firmware::Later)?;
+    // Filters that never print anything can only be a test, such as `grep -q`.
     if runs.iter().all(|run| run.result.text.is_empty()) {
         let classic_runs = simulate(output, filters, Firmware::First)?;
         return success_test(output.command, &runs, &classic_runs);
@@ -75,8 +76,10 @@ fn success_test(command: &str, runs: &[Simulation], classic: &[Simulation]) -> O
     if !runs.iter().all(is_consistent) {
         return None;
     }
-    let varies_in_classic =
-        classic.windows(2).any(|pair| pair[0].result.succeeded != pair[1].result.succeeded);
+
+    // The same goes for the older dialect, unless the filters always give one result there.
+    let varies_in_classic = classic.iter().any(|run| run.result.succeeded)
+        && classic.iter().any(|run| !run.result.succeeded);
     if varies_in_classic && !classic.iter().all(is_consistent) {
         return None;
     }
@@ -108,6 +111,7 @@ fn extraction(runs: &[Simulation], is_status_used: bool) -> Option<String> {
     let format = format!("{before}%d{after}").replace('\n', "\\n");
     let pipeline = format!("jq -r '{path}' | xargs -r printf '{format}'");
 
+    // If the script uses the exit status, the new pipeline must fail when the old one did.
     if !is_status_used || runs.iter().all(|run| run.result.succeeded) {
         Some(pipeline)
     } else if runs.iter().all(Simulation::mirrors_status) {
@@ -211,8 +215,10 @@ fn grep_regex(pattern: &str, flags: &str) -> Option<Regex> {
     let converted = if flags.contains('P')
         && let Some((before, printed)) = split_lookbehind(pattern)
     {
-        // If the split is inside a group, its halves would pair up with the parentheses below.
-        Regex::new(before).ok()?;
+        // Give up if the split is inside a group, which leaves `before` with an unclosed `(`.
+        if Regex::new(before).is_err() {
+            return None;
+        }
         format!("(?:{before})(?<printed>{printed})")
     } else if flags.contains(['P', 'E']) {
         format!("(?<printed>{pattern})")
@@ -254,9 +260,9 @@ fn awk(separator: &str, program: &str, text: &str) -> Option<String> {
 
 /// Simulates `cut -d X -f N`. A line that doesn't contain `X` is printed unchanged.
 fn cut(options: &str, text: &str) -> Option<String> {
-    let parts = Regex::new("^-d(.)-f([1-9])$").ok()?.captures(options)?;
-    let separator = &parts[1];
-    let number: usize = parts[2].parse().ok()?;
+    let parts = Regex::new("^-d(?<separator>.)-f(?<field>[1-9])$").ok()?.captures(options)?;
+    let separator = &parts["separator"];
+    let number: usize = parts["field"].parse().ok()?;
 
     let fields = text.lines().map(|line| {
         if line.contains(separator) {
@@ -272,13 +278,12 @@ fn cut(options: &str, text: &str) -> Option<String> {
 fn sed(options: &[&str], program: &str, text: &str) -> Option<String> {
     let parts: Vec<&str> = program.split('/').collect();
     let ["s", pattern, replacement, flag @ ("" | "p")] = parts.as_slice() else { return None };
-    let (pattern, is_quiet) = match options {
-        [] => (from_basic_regex(pattern)?, false),
-        ["-n"] => (from_basic_regex(pattern)?, true),
-        ["-E" | "-r"] => ((*pattern).to_owned(), false),
-        ["-nE" | "-nr"] | ["-n", "-E" | "-r"] => ((*pattern).to_owned(), true),
+    let pattern = match options {
+        [] | ["-n"] => from_basic_regex(pattern)?,
+        ["-E" | "-r" | "-nE" | "-nr"] | ["-n", "-E" | "-r"] => (*pattern).to_owned(),
         _ => return None,
     };
+    let is_quiet = options.iter().any(|option| option.starts_with("-n"));
     // `-n` and `p` are supported only together, where they select the matching lines.
     if is_quiet != (*flag == "p") {
         return None;

@@ -17,7 +17,7 @@ pub struct SessionInput {
     pub redirection: Option<usize>,
     /// The byte ranges to delete from the script once these commands are translated, such as the
     /// body of a here-document or the `echo … |` in front of `key_mgmt_util`.
-    pub positions: Vec<Range<usize>>,
+    pub ranges: Vec<Range<usize>>,
     /// Whether the tool call is a statement of its own, with no redirection except for its standard
     /// input.
     pub is_alone: bool,
@@ -31,25 +31,12 @@ impl SessionInput {
             redirections.iter().copied().filter(|node| redirects_stdin(tree, *node)).collect();
         let is_alone = is_statement && inputs.len() == redirections.len();
 
-        let mut positions = Vec::new();
-        let text = match (feeder, inputs.as_slice()) {
-            (Some(feeder), []) => {
-                // A comment between the two sides of the pipe would be lost.
-                let between = tree.source.get(tree.range(feeder).end..tree.start(command))?;
-                if between.contains('#') {
-                    return None;
-                }
-                positions.push(tree.start(feeder)..tree.start(command));
-                printed(tree, feeder, &mut positions)?
-            }
-            (None, &[redirection]) => {
-                let before = tree.source[..tree.start(redirection)].trim_end_matches(' ');
-                positions.push(before.len()..tree.range(redirection).end);
-                redirected(tree, redirection, &mut positions)?
-            }
+        let FedText { text, ranges } = match (feeder, inputs.as_slice()) {
+            (Some(feeder), []) => FedText::from_pipe(tree, feeder, command)?,
+            (None, &[redirection]) => FedText::from_redirection(tree, redirection)?,
             _ => return None,
         };
-        Some(Self { text, redirection: inputs.first().copied(), positions, is_alone })
+        Some(Self { text, redirection: inputs.first().copied(), ranges, is_alone })
     }
 
     /// Returns the commands, and whether they contain shell expansions such as `$key`. Commands
@@ -59,6 +46,43 @@ impl SessionInput {
             return (self.text.clone(), LineSyntax::Expanded);
         }
         (unescaped(&self.text, |c| "$`\\\n".contains(c)), LineSyntax::Literal)
+    }
+}
+
+/// Text that a script feeds to a command.
+#[derive(Default)]
+struct FedText {
+    /// The text, escaped as in a here-document.
+    text: String,
+    /// The byte ranges of the script that supply it, such as the bodies of here-documents.
+    ranges: Vec<Range<usize>>,
+}
+
+impl FedText {
+    fn new(text: String) -> Self {
+        Self { text, ranges: Vec::new() }
+    }
+
+    /// Evaluates the `feeder` in `feeder | command`.
+    fn from_pipe(tree: &Tree<'_>, feeder: usize, command: usize) -> Option<Self> {
+        // A comment between the two sides of the pipe would be lost.
+        let between = tree.source.get(tree.range(feeder).end..tree.start(command))?;
+        if between.contains('#') {
+            return None;
+        }
+
+        let mut input = output_of(tree, feeder)?;
+        let feeder_and_pipe = tree.start(feeder)..tree.start(command);
+        input.ranges.insert(0, feeder_and_pipe);
+        Some(input)
+    }
+
+    /// Evaluates a redirection of standard input. Its range includes the spaces before it.
+    fn from_redirection(tree: &Tree<'_>, redirection: usize) -> Option<Self> {
+        let mut input = supplied_by(tree, redirection)?;
+        let start = tree.source[..tree.start(redirection)].trim_end_matches(' ').len();
+        input.ranges.insert(0, start..tree.range(redirection).end);
+        Some(input)
     }
 }
 
@@ -111,56 +135,63 @@ fn redirects_stdin(tree: &Tree<'_>, redirection: usize) -> bool {
     tree.text(redirection).trim_start_matches('0').starts_with('<')
 }
 
-/// The text that a redirection supplies. Adds the ranges of any here-documents to `positions`.
-fn redirected(
-    tree: &Tree<'_>,
-    redirection: usize,
-    positions: &mut Vec<Range<usize>>,
-) -> Option<String> {
+/// The text that a redirection supplies, or `None` if it isn't known statically.
+fn supplied_by(tree: &Tree<'_>, redirection: usize) -> Option<FedText> {
     let target = tree.parts(redirection).last()?;
     if let Some(heredoc) = tree.heredoc(redirection) {
-        positions.push(heredoc.text.start..heredoc.end);
-        let text = &tree.source[heredoc.text.clone()];
-        let text = if heredoc.strips_tabs {
-            text.split_inclusive('\n').map(|line| line.trim_start_matches('\t')).collect()
-        } else {
-            text.to_owned()
-        };
-        return Some(if heredoc.is_expanded { text } else { escaped(&text) });
+        let mut text = tree.source[heredoc.text.clone()].to_owned();
+        if heredoc.strips_tabs {
+            text = text.split_inclusive('\n').map(|line| line.trim_start_matches('\t')).collect();
+        }
+        if !heredoc.is_expanded {
+            text = escaped(&text);
+        }
+        let body_and_delimiter = heredoc.text.start..heredoc.end;
+        return Some(FedText { text, ranges: vec![body_and_delimiter] });
     }
 
-    match tree.kind(redirection) {
-        "herestring_redirect" => Some(word(tree, target)? + "\n"),
-        _ if tree.kind(target) == "process_substitution" => printed(tree, target, positions),
-        _ => None,
+    if tree.kind(redirection) == "herestring_redirect" {
+        Some(FedText::new(word(tree, target)? + "\n"))
+    } else if tree.kind(target) == "process_substitution" {
+        output_of(tree, target)
+    } else {
+        None
     }
 }
 
-/// The text that a statement prints. Adds the ranges of any here-documents to `positions`.
-fn printed(tree: &Tree<'_>, at: usize, positions: &mut Vec<Range<usize>>) -> Option<String> {
-    match tree.kind(at) {
+/// The text that a statement prints, or `None` if it isn't known statically.
+fn output_of(tree: &Tree<'_>, statement: usize) -> Option<FedText> {
+    match tree.kind(statement) {
         "subshell" | "compound_statement" | "process_substitution" => {
-            tree.parts(at).map(|part| printed(tree, part, positions)).collect()
+            output_of_parts(tree, statement)
         }
-        "list" if !tree.text(at).contains("||") => {
-            tree.parts(at).map(|part| printed(tree, part, positions)).collect()
-        }
-        "command" => printed_by_command(tree, at, &[], positions),
+        // With `||`, not every part runs.
+        "list" if !tree.text(statement).contains("||") => output_of_parts(tree, statement),
+        "command" => output_of_command(tree, statement, &[]),
         "redirected_statement" => {
-            let redirections: Vec<_> = tree.redirections(at).collect();
-            printed_by_command(tree, tree.first_child(at), &redirections, positions)
+            let redirections: Vec<_> = tree.redirections(statement).collect();
+            output_of_command(tree, tree.first_child(statement), &redirections)
         }
         _ => None,
     }
 }
 
-/// Like [`printed`], for a simple command. `outer_redirections` are those of its statement.
-fn printed_by_command(
+fn output_of_parts(tree: &Tree<'_>, statement: usize) -> Option<FedText> {
+    let mut combined = FedText::default();
+    for part in tree.parts(statement) {
+        let output = output_of(tree, part)?;
+        combined.text += &output.text;
+        combined.ranges.extend(output.ranges);
+    }
+    Some(combined)
+}
+
+/// Like [`output_of`], for a simple command. `outer_redirections` are those of its statement.
+fn output_of_command(
     tree: &Tree<'_>,
     command: usize,
     outer_redirections: &[usize],
-    positions: &mut Vec<Range<usize>>,
-) -> Option<String> {
+) -> Option<FedText> {
     let sets_variables = tree.parts(command).any(|part| tree.kind(part) == "variable_assignment");
     if tree.kind(command) != "command" || sets_variables {
         return None;
@@ -173,11 +204,11 @@ fn printed_by_command(
     redirections.extend(outer_redirections);
     match (name, redirections.as_slice()) {
         ("cat", &[input]) if arguments.is_empty() && redirects_stdin(tree, input) => {
-            redirected(tree, input, positions)
+            supplied_by(tree, input)
         }
-        ("sleep" | "true" | ":", []) => Some(String::new()),
-        ("echo", []) => echo(tree, &heredoc_words(tree, &arguments)?),
-        ("printf", []) => printf(&heredoc_words(tree, &arguments)?),
+        ("sleep" | "true" | ":", []) => Some(FedText::default()),
+        ("echo", []) => echo(tree, &heredoc_words(tree, &arguments)?).map(FedText::new),
+        ("printf", []) => printf(&heredoc_words(tree, &arguments)?).map(FedText::new),
         _ => None,
     }
 }
@@ -201,7 +232,7 @@ fn echo(tree: &Tree<'_>, arguments: &[String]) -> Option<String> {
     if depends_on_shell && !tree.is_bash() {
         return None;
     }
-    if options.contains('e') { escapes(&text) } else { Some(text) }
+    if options.contains('e') { interpret_escapes(&text) } else { Some(text) }
 }
 
 fn is_echo_option(word: &str) -> bool {
@@ -211,13 +242,14 @@ fn is_echo_option(word: &str) -> bool {
 /// Simulates `printf`, which repeats its format for as long as that uses up values.
 fn printf(arguments: &[String]) -> Option<String> {
     let mut values = arguments.iter().map(String::as_str);
-    let format = escapes(values.next()?)?;
+    let format = interpret_escapes(values.next()?)?;
 
     let mut text = String::new();
     loop {
         let count_before = values.len();
         text += &format_once(&format, &mut values)?;
-        if values.len() == 0 || values.len() == count_before {
+        let used_no_value = values.len() == count_before;
+        if values.len() == 0 || used_no_value {
             return Some(text);
         }
     }
@@ -242,7 +274,7 @@ fn format_once<'a>(format: &str, values: &mut impl Iterator<Item = &'a str>) -> 
 }
 
 /// Interprets escape sequences such as `\n`, as `printf` and `echo -e` do.
-fn escapes(text: &str) -> Option<String> {
+fn interpret_escapes(text: &str) -> Option<String> {
     // Both sides are escaped for a here-document, so their literal backslashes are doubled.
     const SEQUENCES: [(&str, &str); 6] = [
         (r"\\n", "\n"),
@@ -272,7 +304,9 @@ fn word(tree: &Tree<'_>, at: usize) -> Option<String> {
     let text = tree.text(at);
     match tree.kind(at) {
         "simple_expansion" | "expansion" => Some(text.to_owned()),
-        "ansi_c_string" => escapes(&escaped(text.strip_prefix("$'")?.strip_suffix('\'')?)),
+        "ansi_c_string" => {
+            interpret_escapes(&escaped(text.strip_prefix("$'")?.strip_suffix('\'')?))
+        }
         "concatenation" => tree.parts(at).map(|part| word(tree, part)).collect(),
         "string" => tree.string(at, &|part| Some(tree.text(part).to_owned()), &escaped),
         _ => tree.word(at).value.map(|value| escaped(&value)),

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use crate::shell::quoting::quoted;
 use crate::translation::legacy_tool::LegacyTool;
-use crate::translation::login;
+use crate::translation::login::{self, LoginPrefix};
 use crate::translation::script::ScriptWriter;
 use crate::translation::word::ShellWord;
 
@@ -71,6 +71,7 @@ impl Invocation {
 
     /// Puts the original call's wrappers, such as `sudo`, in front of the program.
     fn wrap(&mut self, wrappers: &[ShellWord]) {
+        // A barrier, such as `env -i`, keeps a `VAR=value` prefix from reaching the program.
         self.takes_variables = !wrappers.iter().any(is_barrier);
         let mut prefix = String::new();
         for word in wrappers {
@@ -101,49 +102,52 @@ pub fn read(
     words: &[ShellWord],
     aliases: &HashMap<String, InvocationKind>,
 ) -> Result<Option<Invocation>, String> {
+    // A login without a tool, as in the value of `LOGIN="loginHSM -u CU …"`.
     let Some(first) = words.first() else { return Ok(None) };
     if first.is("loginHSM") || alias_kind(first, aliases) == Some(InvocationKind::Login) {
-        let (login, length) = read_login(script, words, aliases)?;
+        let login = read_login(script, words, aliases)?;
         return Ok(Some(Invocation {
-            login,
+            login: login.assignments,
             takes_variables: true,
             program: String::new(),
             kind: InvocationKind::Login,
-            length,
+            length: login.length,
         }));
     }
 
-    let Some(ToolWord { index, mut kind, program }) = find_tool(words, aliases) else {
-        return Ok(None);
-    };
-    let wrappers = &words[..index];
+    let Some(tool) = find_tool(words, aliases) else { return Ok(None) };
+    let wrappers = &words[..tool.index];
     if !is_wrapper_prefix(wrappers) {
         return Ok(None);
     }
 
-    let is_at = |index: usize, text| words.get(index).is_some_and(|word| word.is(text));
-    let mut length = index + 1;
+    let mut invocation = read_up_to_login(tool, words);
+    if let InvocationKind::Single { logs_in } = &mut invocation.kind {
+        let login = read_login(script, &words[invocation.length..], aliases)?;
+        *logs_in |= !login.assignments.is_empty();
+        invocation.login = login.assignments;
+        invocation.length += login.length;
+    }
+    invocation.wrap(wrappers);
+    Ok(Some(invocation))
+}
+
+/// Parses `words` through the `tool` and any `singlecmd` after it.
+fn read_up_to_login(tool: ToolWord, words: &[ShellWord]) -> Invocation {
+    let has_word_at = |index: usize, text| words.get(index).is_some_and(|word| word.is(text));
+    let mut length = tool.index + 1;
     // `Cfm3Util` is another name for `key_mgmt_util`. AWS's guide uses both together:
     // `key_mgmt_util Cfm3Util singlecmd`.
-    if is_at(length, "Cfm3Util") {
+    if has_word_at(length, "Cfm3Util") {
         length += 1;
     }
-    if kind == InvocationKind::Program(LegacyTool::Keys) && is_at(length, "singlecmd") {
+
+    let mut kind = tool.kind;
+    if kind == InvocationKind::Program(LegacyTool::Keys) && has_word_at(length, "singlecmd") {
         kind = InvocationKind::Single { logs_in: false };
         length += 1;
     }
-
-    let mut login = String::new();
-    if let InvocationKind::Single { logs_in } = kind {
-        let (variables, login_length) = read_login(script, &words[length..], aliases)?;
-        login = variables;
-        length += login_length;
-        kind = InvocationKind::Single { logs_in: logs_in || !login.is_empty() };
-    }
-
-    let mut invocation = Invocation { login, takes_variables: true, program, kind, length };
-    invocation.wrap(wrappers);
-    Ok(Some(invocation))
+    Invocation { login: String::new(), takes_variables: true, program: tool.program, kind, length }
 }
 
 /// The word of a command that names an SDK 3 tool, or an alias of one.
@@ -154,6 +158,7 @@ struct ToolWord {
     program: String,
 }
 
+/// Finds the first word that names an SDK 3 tool, directly or through an alias.
 fn find_tool(words: &[ShellWord], aliases: &HashMap<String, InvocationKind>) -> Option<ToolWord> {
     words.iter().enumerate().find_map(|(index, word)| match alias_kind(word, aliases) {
         Some(InvocationKind::Login) => None,
@@ -178,12 +183,15 @@ fn read_login(
     script: &mut ScriptWriter<'_>,
     words: &[ShellWord],
     aliases: &HashMap<String, InvocationKind>,
-) -> Result<(String, usize), String> {
-    let variable = words.first().and_then(ShellWord::variable);
-    match variable.and_then(|name| aliases.get(name)) {
-        Some(InvocationKind::Login) => Ok((format!("env {} ", words[0].written), 1)),
-        _ => login::before_command(script, words),
+) -> Result<LoginPrefix, String> {
+    if let Some(first) = words.first()
+        && let Some(variable) = first.variable()
+        && aliases.get(variable) == Some(&InvocationKind::Login)
+    {
+        // The shell doesn't recognize assignments that come from an expansion, but `env` does.
+        return Ok(LoginPrefix { assignments: format!("env {} ", first.written), length: 1 });
     }
+    login::before_command(script, words)
 }
 
 pub fn calls_tool(words: &[ShellWord]) -> bool {

@@ -60,19 +60,24 @@ pub fn script_lines(source: &str) -> Vec<Line> {
     lines
 }
 
+pub struct Document {
+    pub lines: Vec<Line>,
+    /// Whether a TODO was added above a line of text.
+    pub has_todo: bool,
+}
+
 /// Splits a runbook into lines. If it has markup, everything but its shell code becomes comments.
-/// Also returns whether a TODO was added above one of them.
-pub fn lines(source: &str) -> (Vec<Line>, bool) {
+pub fn read(source: &str) -> Document {
     let plain = script_lines(&source.trim_start_matches('\u{feff}').replace(CARRIAGE_RETURN, ""));
     if !has_markup(source, &plain) {
-        return (plain, false);
+        return Document { lines: plain, has_todo: false };
     }
 
     let mut lines = Vec::new();
     let mut block = Block::Text;
     let mut has_todo = false;
-    for Line { mut text, .. } in plain {
-        let (next_block, content) = block.read(&mut text);
+    for line in plain {
+        let ParsedLine { mut text, content, next_block } = block.parse(&line.text);
         block = next_block;
         if content == Content::Step {
             has_todo = true;
@@ -85,7 +90,7 @@ pub fn lines(source: &str) -> (Vec<Line>, bool) {
         }
         lines.push(Line { text, place });
     }
-    (lines, has_todo)
+    Document { lines, has_todo }
 }
 
 fn has_markup(source: &str, lines: &[Line]) -> bool {
@@ -120,54 +125,72 @@ enum Block {
     Comment,
 }
 
+struct ParsedLine {
+    /// The line without the markup of code blocks.
+    text: String,
+    content: Content,
+    /// The block that the next line continues.
+    next_block: Block,
+}
+
+impl ParsedLine {
+    fn new(text: &str, content: Content, next_block: Block) -> Self {
+        Self { text: text.to_owned(), content, next_block }
+    }
+
+    /// A code fence, of which no text remains.
+    fn fence(next_block: Block) -> Self {
+        Self::new("", Content::Text, next_block)
+    }
+}
+
 impl Block {
-    /// Removes the markup of code blocks from `line`. Returns the next line's block, and what this
-    /// line holds.
-    fn read(self, line: &mut String) -> (Self, Content) {
+    /// Parses a line that continues this block, and determines the block of the next line.
+    fn parse(self, line: &str) -> ParsedLine {
         let text = line.trim();
         match self {
-            Self::Fenced(open) if Fence::parse(text).is_some_and(|fence| fence.closes(open)) => {
-                line.clear();
-                (Self::Text, Content::Text)
+            Self::Fenced(opening) => {
+                if Fence::parse(text).is_some_and(|fence| fence.closes(opening)) {
+                    return ParsedLine::fence(Self::Text);
+                }
+                let content = if opening.is_for_shell { Content::Code } else { classify(text) };
+                ParsedLine::new(line, content, self)
             }
-            Self::Fenced(open) if open.is_for_shell => (self, Content::Code),
-            Self::Fenced(_) => (self, classify(text)),
             Self::Preformatted => {
-                let next = if text.contains("</pre>") { Self::Text } else { self };
-                *line = without_html(line);
-                (next, Content::Code)
+                let next_block = if text.contains("</pre>") { Self::Text } else { self };
+                ParsedLine::new(&without_html(line), Content::Code, next_block)
             }
             Self::Comment => match text.split_once("-->") {
-                Some((_, after)) => (Self::Text, classify(after)),
-                None => (self, Content::Text),
+                Some((_, after)) => ParsedLine::new(line, classify(after), Self::Text),
+                None => ParsedLine::new(line, Content::Text, self),
             },
-            Self::Text | Self::Indented => self.read_undelimited(line),
+            Self::Text | Self::Indented => self.parse_undelimited(line),
         }
     }
 
-    /// Like [`Block::read`], in a block without a closing delimiter. Any line may start a new one.
-    fn read_undelimited(self, line: &mut String) -> (Self, Content) {
+    /// Like [`Block::parse`], in a block without a closing delimiter. Any line may start a new one.
+    fn parse_undelimited(self, line: &str) -> ParsedLine {
         let text = line.trim();
         if let Some(fence) = Fence::parse(text) {
-            line.clear();
-            return (Self::Fenced(fence), Content::Text);
+            return ParsedLine::fence(Self::Fenced(fence));
         }
         if text.starts_with("<!--") {
-            return Self::Comment.read(line);
+            return Self::Comment.parse(line);
         }
 
         let is_indented = line.starts_with("    ") || line.starts_with('\t');
         if matches!(self, Self::Indented) && (is_indented || text.is_empty()) {
-            return (self, Content::Code);
+            return ParsedLine::new(line, Content::Code, Self::Indented);
         }
+        // A tag in backticks is only being quoted.
         if text.contains("<pre>") && !text.contains("`<pre>") {
-            return Self::Preformatted.read(line);
+            return Self::Preformatted.parse(line);
         }
         // The paragraphs of a list item are indented too, so check that this looks like code.
         if is_indented && (text.starts_with("$ ") || prose::may_be_command(text)) {
-            return (Self::Indented, Content::Code);
+            return ParsedLine::new(line, Content::Code, Self::Indented);
         }
-        (Self::Text, classify(text))
+        ParsedLine::new(line, classify(text), Self::Text)
     }
 }
 
@@ -178,11 +201,14 @@ fn classify(text: &str) -> Content {
     let has_other_markup = ["```", "~~~"].iter().any(|fence| text.contains(fence))
         || text.rsplit_once("<!--").is_some_and(|(_, after)| !after.contains("-->"));
 
+    // A confirmation is answered with `y` by default, so only another answer matters.
+    let gives_other_answer =
+        prompts::answer(text).is_some_and(|answer| !["", "y"].contains(&answer));
     let is_step = names_tool(text)
         || text.starts_with("$ ")
         || prose::is_tool_command(text)
         || prose::quotes_command(text)
-        || prompts::answer(text).is_some_and(|answer| !["", "y"].contains(&answer));
+        || gives_other_answer;
     if is_step || has_other_markup { Content::Step } else { Content::Text }
 }
 
@@ -195,11 +221,13 @@ struct Fence {
 }
 
 impl Fence {
+    /// Parses a code fence: at least three backticks or tildes, and optionally a language.
     fn parse(line: &str) -> Option<Self> {
         let line = line.trim();
         let mark = line.chars().next().filter(|mark| "`~".contains(*mark))?;
         let info = line.trim_start_matches(mark);
         let length = line.len() - info.len();
+        // With another backtick later on the line, this is inline code.
         if length < 3 || info.contains('`') {
             return None;
         }

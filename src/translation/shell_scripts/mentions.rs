@@ -1,6 +1,6 @@
 //! Adds TODOs where a translated script still refers to the SDK 3 tools.
 
-use regex::Regex;
+use regex::{Match, Regex};
 
 use super::consumers::{Consumer, DataFlow};
 use super::edits::Edits;
@@ -63,27 +63,45 @@ pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
         // The `else` branch is unreachable, because the patterns are valid constants.
         let Ok(pattern) = Regex::new(pattern) else { continue };
         for mention in pattern.find_iter(tree.source) {
-            let position = mention.start();
-            // Skip the tool's name when it is part of the file name `cloudhsm_mgmt_util.cfg`, which
-            // has its own pattern in `MENTIONS`.
-            let is_file_name = tree.source[mention.end()..].starts_with(".cfg");
-            let is_handled = edits.has(position) || edits.has_todo(position);
-            if is_file_name || is_handled || is_shown(tree, flow, position) {
-                continue;
-            }
-            if advice == OUTPUT && is_in_print_command(tree, position) {
-                continue;
-            }
-
-            let is_tool = tool_named(mention.as_str()).is_some();
-            if tree.kind(tree.node_at(position)) == "comment" {
-                edits.add_todo(position, SECRET);
-            } else if is_tool && is_existence_check(tree, position) {
-                edits.replace(mention.range(), String::from("cloudhsm-cli"));
-            } else {
-                edits.add_todo(position, advice);
+            if needs_attention(tree, flow, edits, mention, advice) {
+                mark_one(tree, edits, mention, advice);
             }
         }
+    }
+}
+
+/// Whether a match of the pattern for `advice` is a reference that hasn't been dealt with yet.
+fn needs_attention(
+    tree: &Tree<'_>,
+    flow: &DataFlow<'_>,
+    edits: &Edits<'_>,
+    mention: Match<'_>,
+    advice: &str,
+) -> bool {
+    let position = mention.start();
+    // The file name `cloudhsm_mgmt_util.cfg` has its own pattern in `MENTIONS`.
+    let is_file_name = tree.source[mention.end()..].starts_with(".cfg");
+    let is_handled = edits.has(position) || edits.has_todo(position);
+    if is_file_name || is_handled || is_shown(tree, flow, position) {
+        return false;
+    }
+
+    // `echo "Key Handle: $h"` only imitates the old output, and doesn't parse it.
+    let imitates_output = advice == OUTPUT && is_in_print_command(tree, position);
+    !imitates_output
+}
+
+/// Adds a TODO for one reference, or updates the tool's name in an existence check.
+fn mark_one(tree: &Tree<'_>, edits: &mut Edits<'_>, mention: Match<'_>, advice: &str) {
+    let position = mention.start();
+    let is_tool = tool_named(mention.as_str()).is_some();
+    if tree.kind(tree.node_at(position)) == "comment" {
+        // A comment needs attention only if it may contain a password.
+        edits.add_todo(position, SECRET);
+    } else if is_tool && is_existence_check(tree, position) {
+        edits.replace(mention.range(), String::from("cloudhsm-cli"));
+    } else {
+        edits.add_todo(position, advice);
     }
 }
 

@@ -24,7 +24,7 @@ mod variable_use;
 
 use std::rc::Rc;
 
-use edits::Edits;
+use edits::{EditedScript, Edits};
 use runbooks::Runbook;
 
 use super::script::ScriptWriter;
@@ -89,44 +89,66 @@ pub fn split_data(file: &mut Vec<u8>) -> Vec<u8> {
     file.split_off(data_start)
 }
 
-/// Translates a shell script. Returns the new script and whether it has TODOs.
-pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) {
+/// Returns the translation of a shell script. Sets `script.needs_attention` if it has TODOs.
+pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> Vec<u8> {
+    let runbook = Runbook::read(&encoding::decode(file));
     script.is_for_shell = true;
-    let Runbook { text: source, variables, is_converted, has_todo } =
-        Runbook::read(&encoding::decode(file));
-    script.needs_attention |= has_todo;
-    script.is_handwritten |= is_converted;
-    script.placeholders = variables.required;
+    script.is_handwritten |= runbook.is_converted;
+    script.placeholders = runbook.variables.required;
 
-    let mut tree = Tree::read(&source);
+    let tree = parse(&runbook.text);
+    let edited = edit(script, &tree, runbook.is_converted);
+    let checked = check(&edited.text, has_syntax_error(&tree));
+    script.needs_attention |= runbook.has_todo || edited.has_todo || checked.has_todo;
+
+    let shebang = shebang_line(&tree);
+    let guard = if script.needs_attention { TODO_GUARD } else { "" };
+    let variable_checks = variable_checks(script, &checked.text);
+    let body = &checked.text[shebang.len()..];
+    encoding::encode(&format!("{shebang}{guard}{variable_checks}{body}"))
+}
+
+/// Parses a script, and evaluates its constants.
+fn parse(source: &str) -> Tree<'_> {
+    let mut tree = Tree::read(source);
     tree.known = Rc::new(tree.constants());
-    let shebang = &source[..tree.gaps[0]];
+
+    let shebang = shebang_line(&tree);
     let names_shell = shebang.trim_end().split([' ', '/']).any(|word| word.ends_with("sh"));
     if !shebang.is_empty() && !names_shell {
         // The shebang names another interpreter, such as Python. Mark the whole file as unparsed,
         // so that none of its calls are translated.
         tree.parsed_until = 0;
     }
+    tree
+}
 
-    let flow = DataFlow::analyze(&tree);
-    let mut edits = calls::translate(script, &tree, &flow);
-    mentions::mark(&tree, &flow, &mut edits);
-    if !is_converted && shebang.is_empty() && invocations::names_tool(&source) {
-        mark_prose(&tree, &mut edits);
+/// The `#!` line with its line ending, or an empty string if there is none.
+fn shebang_line<'a>(tree: &Tree<'a>) -> &'a str {
+    &tree.source[..tree.gaps[0]]
+}
+
+fn has_syntax_error(tree: &Tree<'_>) -> bool {
+    tree.parsed_until < tree.source.len()
+}
+
+/// Replaces the calls to the SDK 3 tools, and adds TODOs for whatever needs review.
+fn edit(script: &mut ScriptWriter<'_>, tree: &Tree<'_>, is_from_runbook: bool) -> EditedScript {
+    let flow = DataFlow::analyze(tree);
+    let mut edits = calls::translate(script, tree, &flow);
+    mentions::mark(tree, &flow, &mut edits);
+
+    // Other problems are reported only in a script that names an SDK 3 tool.
+    if invocations::names_tool(tree.source) {
+        let may_contain_prose = !is_from_runbook && shebang_line(tree).is_empty();
+        if may_contain_prose {
+            mark_prose(tree, &mut edits);
+        }
+        if has_syntax_error(tree) {
+            edits.add_todo(tree.parsed_until, UNREADABLE);
+        }
     }
-    let has_syntax_error = tree.parsed_until < source.len();
-    if has_syntax_error && invocations::names_tool(&source) {
-        edits.add_todo(tree.parsed_until, UNREADABLE);
-    }
-
-    let (edited, edits_have_todo) = edits.finish();
-    let (checked, check_has_todo) = check(&edited, has_syntax_error);
-    let needs_attention = script.needs_attention || edits_have_todo || check_has_todo;
-
-    let guard = if needs_attention { TODO_GUARD } else { "" };
-    let variable_checks = variable_checks(script, &checked);
-    let body = &checked[shebang.len()..];
-    (encoding::encode(&format!("{shebang}{guard}{variable_checks}{body}")), needs_attention)
+    edits.finish()
 }
 
 /// Returns shell lines that exit unless the password and placeholder variables of `text` are set.
@@ -155,10 +177,10 @@ fn mark_prose(tree: &Tree<'_>, edits: &mut Edits<'_>) {
 
 /// Reparses the finished translation, and adds TODOs for new syntax errors and for remaining calls
 /// to the SDK 3 tools.
-fn check(text: &str, had_syntax_error: bool) -> (String, bool) {
+fn check(text: &str, had_syntax_error: bool) -> EditedScript {
     let tree = Tree::read(text);
     let mut edits = Edits::new(&tree);
-    if tree.parsed_until < text.len() && !had_syntax_error {
+    if has_syntax_error(&tree) && !had_syntax_error {
         edits.add_todo(tree.parsed_until, INVALID_TRANSLATION);
     }
 
@@ -185,7 +207,7 @@ mod tests {
 
     fn translated(source: &str) -> String {
         let users = Settings::default().users;
-        let (text, _) = translate(&mut ScriptWriter::new(&users), source.as_bytes());
+        let text = translate(&mut ScriptWriter::new(&users), source.as_bytes());
         String::from_utf8(text).unwrap()
     }
 

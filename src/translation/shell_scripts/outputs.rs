@@ -18,6 +18,13 @@ const MAX_FILTERS: usize = 8;
 /// The length at which a generated `jq` command is moved to its own line.
 const OWN_LINE_LENGTH: usize = 60;
 
+/// The translation of some stages of a pipeline.
+struct NewFilters {
+    /// The byte range of the old stages.
+    range: Range<usize>,
+    text: String,
+}
+
 /// Tracks which variables hold a tool's output.
 pub struct OutputTracker<'a> {
     tree: &'a Tree<'a>,
@@ -47,18 +54,10 @@ impl<'a> OutputTracker<'a> {
         match consumer {
             Consumer::Nobody => true,
             Consumer::Filters(filters) => {
-                let Some((position, new)) = self.translate_filters(edits, output, filters) else {
+                let Some(new_filters) = self.translate_filters(edits, output, filters) else {
                     return false;
                 };
-                // `cloudhsm-cli` commands tend to be long, so put a line break before a long filter
-                // if there isn't one already.
-                let before = self.tree.source[..position.start].trim_end_matches(' ');
-                if new.len() < OWN_LINE_LENGTH || before.ends_with('\n') {
-                    edits.replace(position, new);
-                } else {
-                    let indent = self.tree.indent(position.start);
-                    edits.replace(before.len()..position.end, format!("\n{indent}  {new}"));
-                }
+                self.replace_filters(edits, new_filters);
                 true
             }
             Consumer::Variable(assignment) => {
@@ -67,6 +66,21 @@ impl<'a> OutputTracker<'a> {
                 true
             }
             Consumer::Other => false,
+        }
+    }
+
+    /// Replaces the filters that follow a `cloudhsm-cli` command. Such commands tend to be long, so
+    /// long filters go on a line of their own.
+    fn replace_filters(&self, edits: &mut Edits<'_>, filters: NewFilters) {
+        let NewFilters { range, text } = filters;
+        let before = self.tree.source[..range.start].trim_end_matches(' ');
+        let is_on_own_line = before.ends_with('\n');
+        if text.len() < OWN_LINE_LENGTH || is_on_own_line {
+            edits.replace(range, text);
+        } else {
+            let indent = self.tree.indent(range.start);
+            let with_leading_spaces = before.len()..range.end;
+            edits.replace(with_leading_spaces, format!("\n{indent}  {text}"));
         }
     }
 
@@ -80,18 +94,20 @@ impl<'a> OutputTracker<'a> {
             None => echoed_word(&edits.words(at)),
         };
         let Some(variable) = input.as_ref().and_then(ShellWord::variable) else { return };
-        let Some(output) = self.find(at, variable) else { return };
+        let Some(output) = self.stored_output(at, variable) else { return };
 
         // With a here-string, the command itself is the first filter.
         let mut filters = if here_string.is_some() { vec![at] } else { Vec::new() };
         if let Consumer::Filters(later_stages) = self.flow.consumers(at).output {
             filters.extend(later_stages);
         }
-        let Some((range, new_filters)) = self.translate_filters(edits, output, &filters) else {
+        let Some(new_filters) = self.translate_filters(edits, output, &filters) else {
             return;
         };
-        edits.replace(range, new_filters);
+        edits.replace(new_filters.range, new_filters.text);
 
+        // Feed the variable to the new filters with `printf`. It replaces an `echo`, or goes in
+        // front of the filter that had the here-string.
         let mut command = format!("printf '%s\\n' \"${variable}\"");
         if here_string.is_some() {
             command += &format!(" | {}", edits.text(tree.range(at)));
@@ -102,23 +118,32 @@ impl<'a> OutputTracker<'a> {
 
     /// Returns the output that `variable` contains when the command at node `at` runs, or `None` if
     /// it may contain something else.
-    fn find(&self, at: usize, variable: &str) -> Option<&ToolOutput> {
+    fn stored_output(&self, at: usize, variable: &str) -> Option<&ToolOutput> {
         let tree = self.tree;
         let assignments = self.assignments.get(variable)?;
-        let (last, output) = assignments.iter().rfind(|(assignment, _)| *assignment < at)?;
-        let variable_use = VariableUse::new(tree, variable, *last, at);
+        let (latest_assignment, output) =
+            assignments.iter().rfind(|(assignment, _)| *assignment < at)?;
+        let variable_use = VariableUse::new(tree, variable, *latest_assignment, at);
 
+        // Give up if another change to the variable may reach `at`, unless it repeats the call.
         for change in variable_use.changes() {
             let statement = tree.parent(change);
-            let stores_same_output = assignments
-                .binary_search_by_key(&statement, |(assignment, _)| *assignment)
-                .is_ok_and(|index| assignments[index].1 == *output);
+            let stores_same_output = self.output_assigned_by(statement, variable) == Some(output);
             // Calls below `at` aren't in `assignments` yet, so recognize a repetition by its text.
-            let is_repetition = stores_same_output || tree.text(statement) == tree.text(*last);
+            let is_repetition =
+                stores_same_output || tree.text(statement) == tree.text(*latest_assignment);
             if !is_repetition && variable_use.may_see(change) {
                 return None;
             }
         }
+        Some(output)
+    }
+
+    /// Returns the tool output that `statement` is known to store in `variable`.
+    fn output_assigned_by(&self, statement: usize, variable: &str) -> Option<&ToolOutput> {
+        let assignments = self.assignments.get(variable)?;
+        let index = assignments.binary_search_by_key(&statement, |(node, _)| *node).ok()?;
+        let (_, output) = &assignments[index];
         Some(output)
     }
 
@@ -129,7 +154,7 @@ impl<'a> OutputTracker<'a> {
         edits: &mut Edits<'_>,
         output: &ToolOutput,
         nodes: &[usize],
-    ) -> Option<(Range<usize>, String)> {
+    ) -> Option<NewFilters> {
         let tree = self.tree;
         let stages: Vec<_> = nodes
             .iter()
@@ -142,8 +167,11 @@ impl<'a> OutputTracker<'a> {
         for count in (1..=stages.len()).rev() {
             let last = nodes[count - 1];
             let is_status_used = self.flow.consumers(last).status != StatusConsumer::Nothing;
-            if let Some(new) = filters::translate(output, &stages[..count], is_status_used) {
-                return Some((tree.start(nodes[0])..tree.range(last).end, new));
+            if let Some(text) = filters::translate(output, &stages[..count], is_status_used) {
+                return Some(NewFilters {
+                    range: tree.start(nodes[0])..tree.range(last).end,
+                    text,
+                });
             }
         }
         None

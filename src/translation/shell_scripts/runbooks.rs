@@ -44,30 +44,40 @@ pub struct Runbook {
     pub has_todo: bool,
 }
 
-/// The classification of the previous runbook line.
+/// One or more lines of a runbook that are converted together.
+struct Passage {
+    kind: PassageKind,
+    line_count: usize,
+}
+
+enum PassageKind {
+    Blank,
+    Comment,
+    /// A shell command, without its prompts.
+    Command(String),
+    /// Lines to comment out under this TODO.
+    Todo(&'static str),
+}
+
+/// What the lines so far mean for the next one.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Previous {
-    /// A command after a `$` prompt, or a line of its output. The current line may therefore be
-    /// output too.
-    Prompted,
-    /// A line that was commented out with this TODO. Consecutive lines with the same problem share
-    /// one TODO.
-    Marked(&'static str),
-    Other,
+enum Context {
+    /// It follows a command with a `$` prompt, or that command's output, so it may be output too.
+    AfterPrompt,
+    /// It follows a line that was commented out under this TODO.
+    UnderTodo(&'static str),
+    Neutral,
 }
 
 impl Runbook {
+    /// Converts `source` to a shell script. Text that needs no conversion is copied unchanged.
     pub fn read(source: &str) -> Self {
         let mut runbook = Self::default();
-        if names_tool(source) && source.starts_with("#!") {
-            runbook.add_script(&markdown::script_lines(source));
-        } else if names_tool(source) {
-            let (lines, has_todo) = markdown::lines(source);
-            runbook.has_todo = has_todo;
-            runbook.is_converted = needs_conversion(&lines);
-            if runbook.is_converted {
-                runbook.text = format!("{SHEBANG}\n");
-                runbook.add_runbook(&lines);
+        if names_tool(source) {
+            if source.starts_with("#!") {
+                runbook.add_script(&markdown::script_lines(source));
+            } else {
+                runbook.add_document(&markdown::read(source));
             }
         }
 
@@ -75,6 +85,16 @@ impl Runbook {
             source.clone_into(&mut runbook.text);
         }
         runbook
+    }
+
+    /// Converts a file without a shebang, unless a shell can already run it.
+    fn add_document(&mut self, document: &markdown::Document) {
+        self.has_todo = document.has_todo;
+        if needs_conversion(&document.lines) {
+            self.is_converted = true;
+            self.text = format!("{SHEBANG}\n");
+            self.add_runbook(&document.lines);
+        }
     }
 
     /// Appends the lines of a shell script to `self.text`. Interactive tool sessions become
@@ -90,21 +110,22 @@ impl Runbook {
         }
     }
 
+    /// Appends the lines of a runbook as here-documents, shell commands and comments.
     fn add_runbook(&mut self, mut lines: &[Line]) {
-        // If a line such as `# key_mgmt_util` starts a tool, `#` is root's prompt in this runbook.
-        let has_root_prompt = lines.iter().any(|line| {
-            let command = line.trimmed().strip_prefix("# ");
-            line.place != Place::Outside && command.and_then(session_tool).is_some()
-        });
+        let has_root_prompt = lines.iter().any(starts_tool_as_root);
+        let mut context = Context::Neutral;
+        while let Some(line) = lines.first() {
+            if let Some(line_count) = self.add_session(lines) {
+                context = Context::Neutral;
+                lines = &lines[line_count..];
+                continue;
+            }
 
-        let mut previous = Previous::Other;
-        while !lines.is_empty() {
-            let (length, classification) = match self.add_session(lines) {
-                Some(length) => (length, Previous::Other),
-                None => self.add_line(lines, previous, has_root_prompt),
-            };
-            previous = classification;
-            lines = &lines[length..];
+            let is_output = context == Context::AfterPrompt && can_continue_output(line);
+            let Passage { kind, line_count } = first_passage(lines, is_output, has_root_prompt);
+            self.add_passage(&kind, &lines[..line_count], context);
+            context = context_after(&kind, line, is_output);
+            lines = &lines[line_count..];
         }
     }
 
@@ -117,54 +138,26 @@ impl Runbook {
         Some(session.length())
     }
 
-    /// Appends `lines[0]` to `self.text` as a shell command or a comment, along with any
-    /// continuation lines. Returns the number of lines consumed and their classification, which the
-    /// next call takes as `previous`.
-    fn add_line(
-        &mut self,
-        lines: &[Line],
-        previous: Previous,
-        has_root_prompt: bool,
-    ) -> (usize, Previous) {
-        let line = &lines[0];
-        let text = line.trimmed();
-        let is_output = previous == Previous::Prompted && can_continue_output(line);
-        let next = if is_output { Previous::Prompted } else { Previous::Other };
-        if text.is_empty() || text == "$" {
-            self.text.push('\n');
-            return (1, next);
+    /// Appends the passage that consists of `lines`.
+    fn add_passage(&mut self, kind: &PassageKind, lines: &[Line], context: Context) {
+        match kind {
+            PassageKind::Blank => self.text.push('\n'),
+            PassageKind::Comment => self.comment_out(lines),
+            PassageKind::Command(command) => self.add_command(command),
+            PassageKind::Todo(todo) => {
+                // Consecutive passages with the same problem share one TODO.
+                if context != Context::UnderTodo(todo) {
+                    self.text += &comment_lines(&format!("TODO: {todo}"), "");
+                }
+                self.comment_out(lines);
+                self.has_todo = true;
+            }
         }
-        if is_comment(line, is_output, has_root_prompt) {
-            self.text += &(prose::comment(text) + "\n");
-            return (1, next);
-        }
-
-        let is_command = is_prompted(line) || (!is_output && is_bare_command(text));
-        let command = if is_command { shell_command(lines) } else { None };
-        let Some((length, command)) = command else {
-            return self.comment_out(&lines[..1], prose::UNCLEAR, previous);
-        };
-        if placeholders::contains_placeholder(&command) {
-            return self.comment_out(&lines[..length], placeholders::UNRESOLVED, previous);
-        }
-
-        self.add_command(&command);
-        (length, if is_prompted(line) { Previous::Prompted } else { next })
     }
 
-    /// Appends `lines` as comments under a TODO. Returns the same as [`Runbook::add_line`].
-    fn comment_out(
-        &mut self,
-        lines: &[Line],
-        todo: &'static str,
-        previous: Previous,
-    ) -> (usize, Previous) {
-        if previous != Previous::Marked(todo) {
-            self.text += &comment_lines(&format!("TODO: {todo}"), "");
-        }
+    /// Appends `lines` as comments.
+    fn comment_out(&mut self, lines: &[Line]) {
         self.text.extend(lines.iter().map(|line| prose::comment(line.trimmed()) + "\n"));
-        self.has_todo = true;
-        (lines.len(), Previous::Marked(todo))
     }
 
     fn add_command(&mut self, command: &str) {
@@ -183,6 +176,40 @@ fn needs_conversion(lines: &[Line]) -> bool {
     })
 }
 
+/// Matches a line such as `# key_mgmt_util`, which shows that `#` is root's prompt in a runbook.
+fn starts_tool_as_root(line: &Line) -> bool {
+    let command = line.trimmed().strip_prefix("# ");
+    line.place != Place::Outside && command.and_then(session_tool).is_some()
+}
+
+/// Classifies the passage at the start of `lines`. `is_output` is true if it is where the output
+/// of a command would be.
+fn first_passage(lines: &[Line], is_output: bool, has_root_prompt: bool) -> Passage {
+    let first_line = &lines[0];
+    let text = first_line.trimmed();
+    if text.is_empty() || text == "$" {
+        return Passage { kind: PassageKind::Blank, line_count: 1 };
+    }
+    if is_comment(first_line, is_output, has_root_prompt) {
+        return Passage { kind: PassageKind::Comment, line_count: 1 };
+    }
+
+    let looks_like_command = is_prompted(first_line) || (!is_output && is_bare_command(text));
+    if looks_like_command && let Some(passage) = shell_command(lines) {
+        return passage;
+    }
+    Passage { kind: PassageKind::Todo(prose::UNCLEAR), line_count: 1 }
+}
+
+fn context_after(passage: &PassageKind, first_line: &Line, is_output: bool) -> Context {
+    match passage {
+        PassageKind::Todo(todo) => Context::UnderTodo(todo),
+        PassageKind::Command(_) if is_prompted(first_line) => Context::AfterPrompt,
+        _ if is_output => Context::AfterPrompt,
+        _ => Context::Neutral,
+    }
+}
+
 fn can_continue_output(line: &Line) -> bool {
     match line.place {
         Place::Code => true,
@@ -196,6 +223,7 @@ fn can_continue_output(line: &Line) -> bool {
 fn is_comment(line: &Line, is_output: bool, has_root_prompt: bool) -> bool {
     let text = line.trimmed();
     if let Some(rest) = text.strip_prefix('#') {
+        // If the runbook uses `#` as root's prompt, `# ls` is a command.
         let is_root_command =
             has_root_prompt && line.place != Place::Outside && prose::is_shell_command(rest);
         return !is_root_command;
@@ -219,30 +247,43 @@ fn is_bare_command(text: &str) -> bool {
     prose::is_shell_command(text) || (names_tool(program) && !text.starts_with('#'))
 }
 
-/// Reads the shell command that starts at `lines[0]` and may continue on later lines. Returns the
-/// number of lines consumed, and the command without its shell prompts.
-fn shell_command(lines: &[Line]) -> Option<(usize, String)> {
-    let has_prompt = is_prompted(&lines[0]);
-    let first = if has_prompt { after_shell_prompt(lines[0].trimmed()) } else { &lines[0].text };
-    let program = first.split_whitespace().next().unwrap_or_default();
+/// Reads the shell command at the start of `lines`, with its continuation lines. Returns `None` if
+/// it is meant for an SDK 3 tool or for kmu's prompt, or if it is never completed.
+fn shell_command(lines: &[Line]) -> Option<Passage> {
+    let first_line = lines.first()?;
+    let has_prompt = is_prompted(first_line);
+    let start =
+        if has_prompt { after_shell_prompt(first_line.trimmed()) } else { &first_line.text };
+    let program = start.split_whitespace().next().unwrap_or_default();
     if command_names::is_known(program) || KMU_ONLY.contains(&program) {
         return None;
     }
 
-    let has_heredoc = first.contains("<<");
-    let mut command = first.to_owned();
-    let mut length = 1;
-    while !is_complete(&command) && !placeholders::contains_placeholder(&command) {
-        let line = lines.get(length)?;
-        let is_break = !has_heredoc && (line.trimmed().is_empty() || is_prompted(line));
-        if is_break || line.place == Place::Outside || length > MAX_COMMAND_LINES {
+    let mut command = start.to_owned();
+    let mut line_count = 1;
+    loop {
+        if placeholders::contains_placeholder(&command) {
+            return Some(Passage { kind: PassageKind::Todo(placeholders::UNRESOLVED), line_count });
+        }
+        if is_complete(&command) {
+            return Some(Passage { kind: PassageKind::Command(command), line_count });
+        }
+
+        let line = lines.get(line_count)?;
+        if !can_continue_command(start, line) || line_count > MAX_COMMAND_LINES {
             return None;
         }
         command.push('\n');
         command += if has_prompt { after_continuation_prompt(&line.text) } else { &line.text };
-        length += 1;
+        line_count += 1;
     }
-    Some((length, command))
+}
+
+/// Whether `line` can be part of the command whose first line is `start`.
+fn can_continue_command(start: &str, line: &Line) -> bool {
+    let has_heredoc = start.contains("<<");
+    let is_break = line.trimmed().is_empty() || is_prompted(line);
+    line.place != Place::Outside && (has_heredoc || !is_break)
 }
 
 fn after_continuation_prompt(line: &str) -> &str {

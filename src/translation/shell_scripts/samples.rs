@@ -21,6 +21,9 @@ const PUBLIC_KEY: &str = ".data.public_key?[\"key-reference\"]";
 const PRIVATE_KEY: &str = ".data.private_key?[\"key-reference\"]";
 const COUNT: &str = ".data.total_key_count?";
 
+/// The number of nodes that answer a sample's login.
+const LOGIN_NODES: u8 = 3;
+
 /// One way that a command can end.
 struct Scenario {
     code: ReturnCode,
@@ -80,20 +83,21 @@ impl ToolOutput {
     /// Renders each scenario, starting with a success. Returns `None` for a command whose output
     /// isn't simulated.
     pub fn samples(&self, firmware: Firmware) -> Option<Vec<Sample>> {
-        let output = OutputFormat::new(firmware, Vendor::Aws, None);
-        let start = output.start(FipsState::SingleFactor);
-        let login = |code| output.render(&Reply::LoginReturned("Cfm3LoginHSM", status(code, 3)));
-        let mut preamble = start.clone();
+        let printer = OutputFormat::new(firmware, Vendor::Aws, None);
+        let banner = printer.start(FipsState::SingleFactor);
+        let render_login =
+            |code| printer.render(&Reply::LoginReturned("Cfm3LoginHSM", status(code, LOGIN_NODES)));
+        let mut preamble = banner.clone();
         if self.logs_in {
-            preamble += &login(ReturnCode::SUCCESS);
+            preamble += &render_login(ReturnCode::SUCCESS);
         }
-        preamble += &output.notice(Notice::SingleCommand(&self.words), Format::Text);
+        preamble += &printer.notice(Notice::SingleCommand(&self.words), Format::Text);
 
         let mut samples = Vec::new();
         for Scenario { code, nodes, first_handle, matching_keys } in SCENARIOS {
             let (reply, values) =
-                reply(self.command, status(code, nodes), first_handle, matching_keys)?;
-            let text = preamble.clone() + &output.render(&reply);
+                sample_reply(self.command, status(code, nodes), first_handle, matching_keys)?;
+            let text = preamble.clone() + &printer.render(&reply);
             if code.is_success() {
                 samples.push(Sample { text, succeeded: true, values });
             } else {
@@ -101,19 +105,22 @@ impl ToolOutput {
             }
         }
 
+        // Add the failures that the scenarios don't cover: a wrong signature and a rejected login.
         if self.command == "verify" {
             let status = Status::local(ReturnCode::INVALID_INPUT);
             let reply = Reply::Verified(Answer { status, value: Some(Verdict::OtherDigest) });
-            samples.push(Sample::failure(preamble + &output.render(&reply)));
+            samples.push(Sample::failure(preamble + &printer.render(&reply)));
         }
         if self.logs_in {
-            samples.push(Sample::failure(start + &login(ReturnCode::LOGIN_FAILURE)));
+            samples.push(Sample::failure(banner + &render_login(ReturnCode::LOGIN_FAILURE)));
         }
         Some(samples)
     }
 }
 
-fn reply(command: &str, status: Status, handle: u64, count: u64) -> Option<(Reply, Values)> {
+/// Builds a reply to `command`, and lists the numbers in it that a script could extract. `handle`
+/// is the first key's handle, and `count` is the number of keys that a search finds.
+fn sample_reply(command: &str, status: Status, handle: u64, count: u64) -> Option<(Reply, Values)> {
     Some(match command {
         "genSymKey" => key_reply(KeyOrigin::GenerateSymmetric, &status, handle),
         "importPubKey" => key_reply(KeyOrigin::ImportPublic, &status, handle),

@@ -31,14 +31,26 @@ pub fn translate(
     program: &str,
     variables: &[String],
 ) -> Result<String, Vec<String>> {
+    let statements = translate_lines(script, tool, text, syntax)?;
+    Ok(subshell(tool, statements, script.take_comments(), program, variables))
+}
+
+/// Translates each command in `text`. Fails with a reason for each one that can't be translated.
+fn translate_lines(
+    script: &mut ScriptWriter<'_>,
+    tool: LegacyTool,
+    text: &str,
+    syntax: LineSyntax,
+) -> Result<Vec<Statement>, Vec<String>> {
     let mut session = Session::new(tool, text.lines().map(|line| typed_text(line, tool)), syntax);
-    let count = session.input.len();
+    let line_count = session.input.len();
     script.login_state = LoginState::default();
 
     let mut statements = Vec::new();
     let mut reasons = Vec::new();
     while let Some(line) = session.next_line() {
-        script.line = Some(format!("Line {} of the session below", count - session.input.len()));
+        let line_number = line_count - session.input.len();
+        script.line = Some(format!("Line {line_number} of the session below"));
         if line.trim().is_empty() {
             continue;
         }
@@ -52,6 +64,7 @@ pub fn translate(
         match session.translate(script, line) {
             Ok(command) if command.kind == CommandKind::Nothing => {}
             Ok(command) => {
+                // After users change their own password, they must log in with the new one.
                 if let Some(export) = script.login_state.login_before(command.kind) {
                     let login = NewCommand::new(CommandKind::Login, export);
                     statements.push(Statement { comments: Vec::new(), command: login });
@@ -63,10 +76,7 @@ pub fn translate(
     }
     script.line = None;
 
-    if !reasons.is_empty() {
-        return Err(reasons);
-    }
-    Ok(subshell(tool, statements, script.take_comments(), program, variables))
+    if reasons.is_empty() { Ok(statements) } else { Err(reasons) }
 }
 
 /// Trims a line, and strips the tool's prompt if that was copied along with it.
@@ -91,6 +101,7 @@ fn comment_text(line: &str, syntax: LineSyntax) -> Option<String> {
     }
 }
 
+/// Formats a subshell that exports `variables`, runs `statements` and ends with `last_comments`.
 fn subshell(
     tool: LegacyTool,
     mut statements: Vec<Statement>,
@@ -119,6 +130,18 @@ fn subshell(
         _ => program,
     };
 
+    text += &format_statements(tool, &statements, program);
+    text += &indented_comments(&last_comments);
+    // An empty subshell is a syntax error.
+    if statements.is_empty() {
+        text += "  true\n";
+    }
+    text + ")"
+}
+
+/// Formats the statements of a subshell, with `program` as the command that runs `cloudhsm-cli`.
+fn format_statements(tool: LegacyTool, statements: &[Statement], program: &str) -> String {
+    let mut text = String::new();
     for (index, Statement { comments, command }) in statements.iter().enumerate() {
         text += &indented_comments(comments);
         text += "  ";
@@ -139,11 +162,7 @@ fn subshell(
         }
     }
 
-    text += &indented_comments(&last_comments);
-    if statements.is_empty() {
-        text += "  true\n";
-    }
-    text + ")"
+    text
 }
 
 fn indented_comments(comments: &[String]) -> String {

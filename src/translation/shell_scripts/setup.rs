@@ -3,7 +3,7 @@
 
 use regex::Regex;
 
-use super::invocations::{program, renamed};
+use super::invocations::{self, renamed};
 use crate::translation::syntax::Tree;
 use crate::translation::word::ShellWord;
 
@@ -58,11 +58,10 @@ fn occurs_in_code(tree: &Tree<'_>, pattern: &str) -> bool {
 /// Translates a command that configures or controls the client daemon. Returns `None` for other
 /// commands, and for options or actions that have no translation.
 pub fn translate(words: &[ShellWord], libraries: &[&str]) -> Option<ClientSetup> {
-    let (wrappers, words) = words.split_at(program(words)?);
-    let (program, arguments) = words.split_first()?;
+    let (wrappers, command) = words.split_at(invocations::program(words)?);
+    let (program, arguments) = command.split_first()?;
     let path = program.value.as_deref().unwrap_or(&program.written);
-    let values: Vec<_> =
-        arguments.iter().map(|word| word.value.as_deref().unwrap_or_default()).collect();
+    let values: Vec<_> = arguments.iter().map(ShellWord::value_or_empty).collect();
     let name = path.rsplit('/').next()?;
 
     if controls_daemon(name, &values) {
@@ -77,12 +76,22 @@ pub fn translate(words: &[ShellWord], libraries: &[&str]) -> Option<ClientSetup>
         return None;
     }
 
-    let option = *values.first()?;
-    let options = new_options(option, &values, arguments)?;
+    translate_configure(wrappers, program, arguments, libraries)
+}
+
+/// Translates a call to `configure` into one to `configure-cli` and one to each tool in
+/// `libraries`. `wrappers` are the words before `program`, such as `sudo`.
+fn translate_configure(
+    wrappers: &[ShellWord],
+    program: &ShellWord,
+    arguments: &[ShellWord],
+    libraries: &[&str],
+) -> Option<ClientSetup> {
+    let options = new_options(arguments)?;
     let mut tools = vec!["configure-cli"];
     let mut note = None;
     // `--cmu` configures only `cloudhsm_mgmt_util`.
-    if option != "--cmu" {
+    if !arguments.first()?.is("--cmu") {
         tools.extend(libraries);
         if libraries.is_empty() {
             note = Some(OTHER_CLIENTS_NOTE);
@@ -115,20 +124,31 @@ fn controls_daemon(program: &str, arguments: &[&str]) -> bool {
 
 /// Converts the options of SDK 3's `configure` to those of SDK 5's `configure-*` tools, e.g.
 /// `--cmu ADDRESS` becomes `-a ADDRESS`. Returns `None` for unsupported options.
-fn new_options(option: &str, values: &[&str], arguments: &[ShellWord]) -> Option<String> {
-    let is_option = |value: &&str| value.starts_with('-');
-    let after = |name: &str| arguments.get(values.iter().position(|value| *value == name)? + 1);
-    match option {
-        "-a" | "--cmu" if values.len() > 1 && !values[1..].iter().any(is_option) => {
-            let addresses = arguments[1..].iter().map(|word| format!(" {}", word.written));
-            Some(format!("-a{}", addresses.collect::<String>()))
-        }
-        // `--ssl --pkey FILE --cert FILE`, in any order.
-        "--ssl" | "--pkey" | "--cert" if values.len() == 5 && values.contains(&"--ssl") => {
-            let certificate = &after("--cert")?.written;
-            let key = &after("--pkey")?.written;
-            Some(format!("--server-client-cert-file {certificate} --server-client-key-file {key}"))
-        }
+fn new_options(arguments: &[ShellWord]) -> Option<String> {
+    let (option, rest) = arguments.split_first()?;
+    match option.value_or_empty() {
+        "-a" | "--cmu" => address_option(rest),
+        "--ssl" | "--pkey" | "--cert" => certificate_options(arguments),
         _ => None,
     }
+}
+
+fn address_option(addresses: &[ShellWord]) -> Option<String> {
+    let has_other_option = addresses.iter().any(|word| word.value_or_empty().starts_with('-'));
+    if addresses.is_empty() || has_other_option {
+        return None;
+    }
+    let written: Vec<_> = addresses.iter().map(|word| word.written.as_str()).collect();
+    Some(format!("-a {}", written.join(" ")))
+}
+
+/// Converts the five words of `--ssl --pkey FILE --cert FILE`, with the options in any order.
+fn certificate_options(arguments: &[ShellWord]) -> Option<String> {
+    if arguments.len() != 5 || !arguments.iter().any(|word| word.is("--ssl")) {
+        return None;
+    }
+    let word_after = |option| arguments.iter().skip_while(|word| !word.is(option)).nth(1);
+    let certificate = &word_after("--cert")?.written;
+    let key = &word_after("--pkey")?.written;
+    Some(format!("--server-client-cert-file {certificate} --server-client-key-file {key}"))
 }

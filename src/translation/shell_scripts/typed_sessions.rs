@@ -34,6 +34,7 @@ enum Entry<'a> {
 pub fn find(lines: &[Line]) -> Option<TypedSession<'_>> {
     let (first, rest) = lines.split_first()?;
     let (launch, tool) = launched_tool(first)?;
+    // The session can't extend past the line that starts the next one.
     let entries = rest.iter().take_while(|line| launched_tool(line).is_none()).map(Entry::parse);
 
     // The lines form a session only if the first command is clearly an SDK 3 command. Names such as
@@ -56,6 +57,7 @@ fn session_length<'a>(entries: impl Iterator<Item = Entry<'a>>, tool: LegacyTool
     for (index, entry) in entries.enumerate() {
         let Some(name) = entry.name() else { continue };
         match name {
+            // After `server`, the first `exit` only leaves server mode.
             "server" if tool == LegacyTool::Users => in_server_mode = true,
             "exit" | "quit" if in_server_mode => in_server_mode = false,
             "exit" | "quit" => return index + 1,
@@ -90,6 +92,8 @@ impl TypedSession<'_> {
         1 + self.entries.len()
     }
 
+    /// Formats the session as a shell command with a here-document. Each command that asks for
+    /// confirmation is followed directly by its answer.
     pub fn to_heredoc(&self, variables: &mut Variables) -> String {
         let mut lines = Vec::new();
         let mut entries = self.entries.clone();
@@ -100,6 +104,7 @@ impl TypedSession<'_> {
             }
         }
 
+        // Choose a delimiter that none of the lines is equal to.
         let mut delimiter = String::from("END");
         while lines.contains(&delimiter) {
             delimiter.push('_');
@@ -111,18 +116,19 @@ impl TypedSession<'_> {
 impl<'a> Entry<'a> {
     fn parse(line: &'a Line) -> Self {
         let text = line.trimmed();
-        let typed = prompts::after_prompt(text).map_or(text, str::trim);
-        // Don't mistake a mistyped command for prose. A line counts as input if it has an option,
-        // or if it had a tool prompt (in which case `typed` differs from `text`).
-        let is_prose = typed == text && prose::is_prose(text) && !prose::has_option(text);
-        let is_comment = typed.starts_with('#') || (is_prose && !text.contains(QUESTION));
+        let content = prompts::after_prompt(text).map_or(text, str::trim);
+        let has_prompt = content != text;
 
-        if typed.is_empty() {
+        // Don't mistake a mistyped command, or the tool's confirmation prompt, for prose.
+        let belongs_to_tool = has_prompt || prose::has_option(text) || text.contains(QUESTION);
+        let is_comment = content.starts_with('#') || (!belongs_to_tool && prose::is_prose(text));
+
+        if content.is_empty() {
             Self::Blank
         } else if is_comment {
-            Self::Comment(typed)
+            Self::Comment(content)
         } else {
-            Self::Typed(typed)
+            Self::Typed(content)
         }
     }
 
@@ -131,6 +137,7 @@ impl<'a> Entry<'a> {
             Self::Blank => String::new(),
             Self::Comment(text) => escaped(&prose::comment(text)),
             Self::Typed(text) if has_no_effect(text) => escaped(&prose::comment(text)),
+            // A sentence that quotes a command remains input, but without its password.
             Self::Typed(text) if !self.is_command() && prose::quotes_command(text) => {
                 escaped(&prose::masked(text))
             }
@@ -169,14 +176,16 @@ fn has_no_effect(text: &str) -> bool {
 /// Removes and returns the reply to a confirmation prompt, and turns the prompt itself into
 /// comments. Defaults to `y`, because runbooks often leave the reply out.
 fn take_answer<'a>(entries: &mut [Entry<'a>]) -> &'a str {
-    let end = entries.iter().position(|entry| entry.is_command()).unwrap_or(entries.len());
-    let entries = &mut entries[..end];
-    let answer = entries.iter().enumerate().find_map(|(at, entry)| Some((at, entry.answer()?)));
-    comment_out_question(entries);
+    let next_command = entries.iter().position(|entry| entry.is_command()).unwrap_or(entries.len());
+    let dialog = &mut entries[..next_command];
+    // Look for the reply first, because it may be on the prompt's line.
+    let reply = dialog.iter().enumerate().find_map(|(index, entry)| Some((index, entry.answer()?)));
+    comment_out_question(dialog);
 
-    let Some((at, answer)) = answer else { return "y" };
-    if let Entry::Typed(_) = entries[at] {
-        entries[at] = Entry::Blank;
+    let Some((index, answer)) = reply else { return "y" };
+    let is_commented_out = matches!(dialog[index], Entry::Comment(_));
+    if !is_commented_out {
+        dialog[index] = Entry::Blank;
     }
     answer
 }

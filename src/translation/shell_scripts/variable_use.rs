@@ -48,10 +48,13 @@ impl<'a> VariableUse<'a> {
         let statement = tree.parent(change);
         let is_assignment = tree.kind(statement) == "variable_assignment";
         let takes_effect_at = if is_assignment { tree.subtree(statement).end } else { change + 1 };
-        if takes_effect_at > self.horizon() {
+        // Node indexes follow the order of the script.
+        let is_too_late = takes_effect_at > self.horizon();
+        if is_too_late {
             return false;
         }
-        if takes_effect_at > tree.subtree(self.assignment).end {
+        let overwrites_assignment = takes_effect_at > tree.subtree(self.assignment).end;
+        if overwrites_assignment {
             return true;
         }
 
@@ -64,11 +67,13 @@ impl<'a> VariableUse<'a> {
     fn horizon(&self) -> usize {
         let mut horizon = self.reader;
         for ancestor in self.tree.ancestors(self.reader) {
+            // An ancestor that also contains the assignment sets the variable anew on every pass.
             let repeats_assignment = self.is_always_assigned && ancestor <= self.assignment;
             if repeats_assignment {
                 break;
             }
             match self.tree.kind(ancestor) {
+                // A function can be called from anywhere.
                 "function_definition" => return usize::MAX,
                 "for_statement" | "c_style_for_statement" | "while_statement" => {
                     horizon = self.tree.subtree(ancestor).end;
@@ -105,6 +110,7 @@ fn always_precedes(tree: &Tree<'_>, assignment: usize, reader: usize) -> bool {
         statement = tree.parent(statement);
     }
 
+    // The reader must be in that statement, or in a later one in the same branch.
     let contains_reader = |node| tree.subtree(node).contains(&reader);
     let mut rest_of_branch = tree
         .following_siblings(statement)
