@@ -159,11 +159,13 @@ impl Call {
         let Some(result) = self.result else { return String::from("unfinished") };
         match result {
             CallResult::Ok | CallResult::Unlisted => String::from("ok"),
+            // A command counts as rejected only if it sent no request.
             CallResult::Rejected if self.is_rejected() => String::from("rejected"),
             CallResult::Failed | CallResult::Rejected => String::from("failed"),
             CallResult::TooFewHsms => String::from("on too few HSMs"),
             CallResult::Skipped => String::from("skipped"),
             CallResult::Code(code) => {
+                // An injected fault can carry a PKCS#11 code.
                 match cryptoki::code_of(ReturnCode(code)).and_then(cryptoki::code_name) {
                     Some(name) => name.to_owned(),
                     None => format!("0x{code:02x}"),

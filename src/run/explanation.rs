@@ -78,6 +78,7 @@ fn cause(call: &Call, before: &Snapshot) -> Option<Cause> {
 
     let is_login = call.requests.iter().any(|request| request.kind == RequestKind::Login);
     match call.result {
+        // Outside a login, this code refers to another user, such as one to share a key with.
         Some(CallResult::Code(code)) if is_login && code == ReturnCode::UNKNOWN_USER.0 => {
             Some(Cause::Credentials)
         }

@@ -155,6 +155,7 @@ fn command_name(tool: &str, arguments: &[Argument]) -> String {
         }
     }
 
+    // Only cloudhsm-cli has subcommands. In the other tools, later words are arguments.
     if tool != cloudhsm_cli::NAME {
         words.truncate(1);
     }

@@ -43,19 +43,20 @@ pub struct KeyName {
 pub struct Attributes(BTreeMap<String, Vec<u8>>);
 
 impl KeyState {
-    /// `key` is `None` if the key couldn't be decrypted.
-    pub fn new(row: &Row, stored: &KeyRow, key: Option<&Key>) -> Self {
-        let index = &stored.index;
-        let mut attributes = key.map(Attributes::of_key).unwrap_or_default();
-        for (title, value) in row.attributes() {
+    /// `decrypted` is `None` if the key couldn't be decrypted.
+    pub fn new(table_row: &Row, record: &KeyRow, decrypted: Option<&Key>) -> Self {
+        let index = &record.index;
+        let mut attributes = decrypted.map(Attributes::of_key).unwrap_or_default();
+        for (title, value) in table_row.attributes() {
             attributes.set(title, value.to_string());
         }
+        // The table has these as display text, but they are compared byte for byte.
         attributes.set(LABEL, index.label.clone());
         attributes.set(ID, index.id.clone());
 
-        let fingerprint = match key {
+        let fingerprint = match decrypted {
             Some(key) => [&key.check_value[..], &key.modulus].concat(),
-            None => stored.sealed.clone(),
+            None => record.sealed.clone(),
         };
         let name = KeyName { class: index.class, label: index.label.clone() };
         Self { name, attributes, fingerprint }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::os::unix::process::ExitStatusExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
@@ -257,17 +257,12 @@ struct Process {
 
 impl Process {
     fn start(words: &[OsString], configure: Configure<'_>) -> Result<Self, Error> {
-        let child = match spawn(words, configure) {
-            // The shell interprets a script without `#!`, but rejects a binary for another system.
-            Err(error) if error.raw_os_error() == Some(Errno::ENOEXEC as i32) => {
-                let shell = ["/bin/sh", "-c", r#"exec "$0" "$@""#].map(OsString::from);
-                spawn(&[&shell, words].concat(), configure)
-            }
-            child => child,
-        };
-        let program = words.first().cloned().unwrap_or_default().into();
-        let child = child.map_err(|cause| Error::Start { program, cause })?;
+        let child = spawn_program_or_script(words, configure).map_err(|cause| Error::Start {
+            program: words.first().map(PathBuf::from).unwrap_or_default(),
+            cause,
+        })?;
 
+        // Nothing is ever sent: the channel disconnects when the waiting thread ends.
         let pid = rustix::process::Pid::from_child(&child);
         let (sender, exit) = mpsc::channel();
         thread::Builder::new().spawn(move || {
@@ -294,6 +289,17 @@ impl Process {
 
     fn pid(&self) -> Pid {
         Pid::from_raw(self.child.id().cast_signed())
+    }
+}
+
+fn spawn_program_or_script(words: &[OsString], configure: Configure<'_>) -> io::Result<Child> {
+    match spawn(words, configure) {
+        // The shell interprets a script without `#!`, but rejects a binary for another system.
+        Err(error) if error.raw_os_error() == Some(Errno::ENOEXEC as i32) => {
+            let shell = ["/bin/sh", "-c", r#"exec "$0" "$@""#].map(OsString::from);
+            spawn(&[&shell, words].concat(), configure)
+        }
+        result => result,
     }
 }
 

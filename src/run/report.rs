@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use super::calls::{Call, Calls};
 use super::differences::Severity;
 use super::item::Item;
-use super::journal_reader::read_calls;
 use super::process::Status;
 use super::snapshot::{LOCKED, Snapshot, User};
 use super::testbed::{ClusterCopy, Testbed};
@@ -62,32 +61,26 @@ impl Report {
     /// Reports on a program that was started in `directory`.
     pub fn new(
         testbed: &Testbed,
-        copy: &ClusterCopy,
+        cluster: &ClusterCopy,
         directory: &Path,
         progress: &Progress,
         status: Option<Status>,
     ) -> Result<Self, Error> {
-        let mut warnings = untriggered::warnings(&testbed.scenario, progress);
-        let calls = read_calls(copy.run.events()?, directory);
+        let calls = cluster.calls(directory)?;
         let before = &testbed.before;
-        let after = testbed.inspector.snapshot(&copy.run.cluster(), Some(before))?;
+        let after = testbed.snapshot(cluster)?;
         let keys =
             Changes { removed: keys_only_in(before, &after), added: keys_only_in(&after, before) };
         let users = Changes::between(&before.users, &after.users);
         let items = Changes::between(&before.items, &after.items);
 
-        if status == Some(Status::SUCCESS) {
-            warnings.extend(calls.rejections());
-        }
-        warnings.extend(calls.unfinished());
-        warnings.extend(calls.difference_messages(Severity::Warning));
+        let mut warnings = untriggered::warnings(&testbed.scenario, progress);
+        warnings.extend(call_warnings(&calls, status));
 
         let mut notes = changed_key_notes(before, &after);
         notes.extend(calls.difference_messages(Severity::Note));
         if calls.was_unreachable {
             notes.push(UNREACHABLE.to_owned());
-        } else if calls.requests().is_empty() {
-            warnings.push(NO_REQUEST.to_owned());
         }
         if !testbed.inspector.is_unlocked() && !keys.is_empty() {
             notes.push(format!("some attributes are shown as ?, because {LOCKED}"));
@@ -126,12 +119,14 @@ impl Report {
     fn change_lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         if !self.keys.is_empty() {
-            let (marks, rows): (Vec<_>, Vec<_>) = self.keys.marked().unzip();
-            let table =
-                KeyTable::of_rows(Layout::Full, rows.into_iter().cloned().collect()).to_text();
-            // The table's header gets no mark.
-            let marked = [' '].into_iter().chain(marks).zip(table.lines());
-            lines.extend(marked.map(|(mark, line)| format!("  {mark} {line}")));
+            let rows = self.keys.marked().map(|(_, row)| row.clone()).collect();
+            let table = KeyTable::of_rows(Layout::Full, rows).to_text();
+            let mut table_lines = table.lines();
+            let header = table_lines.next().unwrap_or_default();
+            lines.push(format!("    {header}"));
+            for ((mark, _), line) in self.keys.marked().zip(table_lines) {
+                lines.push(format!("  {mark} {line}"));
+            }
         }
 
         lines.extend(self.users.marked().map(|(mark, user)| format!("  {mark} {user}")));
@@ -172,6 +167,20 @@ pub fn is_report(text: &str) -> bool {
     lines.next() == Some(REQUESTS) && lines.any(|line| line == CHANGES)
 }
 
+fn call_warnings(calls: &Calls, status: Option<Status>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    // A program that failed may have noticed the rejection itself.
+    if status == Some(Status::SUCCESS) {
+        warnings.extend(calls.rejections());
+    }
+    warnings.extend(calls.unfinished());
+    warnings.extend(calls.difference_messages(Severity::Warning));
+    if calls.requests().is_empty() && !calls.was_unreachable {
+        warnings.push(NO_REQUEST.to_owned());
+    }
+    warnings
+}
+
 /// Says how each existing key has changed, because the table has no column for most attributes.
 fn changed_key_notes(before: &Snapshot, after: &Snapshot) -> Vec<String> {
     let mut notes = Vec::new();
@@ -194,7 +203,7 @@ fn changed_key_notes(before: &Snapshot, after: &Snapshot) -> Vec<String> {
 /// The keys of `snapshot` that `other` lacks, or has in another state.
 fn keys_only_in(snapshot: &Snapshot, other: &Snapshot) -> Vec<Row> {
     let mut rows = Vec::new();
-    for (handle, row) in &snapshot.key_rows {
+    for (handle, row) in &snapshot.key_table {
         if snapshot.keys.get(handle) != other.keys.get(handle) {
             rows.push(row.clone());
         }

@@ -24,6 +24,7 @@ struct FinishedRun {
 
 /// Runs the program on a temporary cluster, reports what it did, and returns kmu's exit status.
 pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<Status, Error> {
+    // Check the files first, so that the program doesn't run in vain.
     let expected = match &options.expect {
         Some(file) => expected::read(file)?,
         None => String::new(),
@@ -35,18 +36,20 @@ pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<S
     let testbed = Testbed::prepare(scenario)?;
     let run = execute(&testbed, options, format)?;
 
-    let mut status = Status::Exited(run.status.number());
     if let Some(file) = &options.report {
         run.save(file)?;
     }
-    if let Some(file) = &options.expect {
-        status = run.compare(file, &expected);
-    }
+    let status = match &options.expect {
+        Some(file) => run.compare(file, &expected),
+        None => Status::Exited(run.status.number()),
+    };
 
     let is_denied = options.deny_warnings && !run.report.warnings.is_empty();
     if options.report.is_none() && options.expect.is_none() {
         run.print();
     } else if is_denied {
+        // The report isn't shown, so say why the run fails.
+
         for warning in &run.report.warnings {
             warn(warning);
         }
@@ -58,6 +61,7 @@ pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<S
     }
 
     if run.is_interrupted && run.status == Status::Killed(SIGINT) {
+        // kmu dies of Ctrl-C too, so that a shell loop around it stops.
         Ok(run.status)
     } else if is_denied && status == Status::SUCCESS {
         Ok(Status::Exited(1))

@@ -15,7 +15,7 @@ use crate::tools::environment_login::known_credentials;
 use crate::tools::greeting::DocumentedPasswords;
 use crate::tools::key_table::{KeyTable, Layout, Row};
 use kmu_hsm::settings::Settings;
-use kmu_hsm::store::{KeyFilter, Location, UserRow, known_to};
+use kmu_hsm::store::{KeyFilter, Location, UserRow, View, known_to};
 use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};
 use kmu_hsm::{Clock, Cluster, KeyReader, NodeId, inventory};
 
@@ -37,7 +37,7 @@ pub struct Snapshot {
     /// The keys by handle.
     pub keys: BTreeMap<u64, KeyState>,
     /// The same keys as a report shows them.
-    pub key_rows: BTreeMap<u64, Row>,
+    pub key_table: BTreeMap<u64, Row>,
     pub users: Vec<User>,
     pub items: Vec<Item>,
     user_rows: Vec<UserRow>,
@@ -73,6 +73,7 @@ impl Inspector {
         session.wipe_traces();
 
         Ok(Self {
+            // A migration matters only if keys have to be compared in their encrypted form.
             will_migrate: is_old && reader.is_none(),
             reader,
             nodes: settings.nodes.iter().map(|node| node.id).collect(),
@@ -90,35 +91,42 @@ impl Inspector {
         let view = store.read();
         let user_rows = view.user_rows()?;
 
-        // Include deleted users, so that a key's row doesn't change when its user is deleted.
-        let names = user_rows.iter().map(|user| (user.id, user.name.clone()));
-        let table = KeyTable::new(Layout::Full, names.collect());
-        let mut keys = BTreeMap::new();
-        let mut key_rows = BTreeMap::new();
-        for handle in view.find_keys(&KeyFilter::default())? {
-            // Skip a key that a background process has deleted meanwhile.
-            let Some(mut stored) = view.key(handle)? else { continue };
-            // A migration re-encrypts every key, which must not look like a change.
-            if self.will_migrate {
-                stored.sealed.clear();
-            }
-            let key = self.reader.as_ref().and_then(|reader| reader.read(&stored));
-            let row = table.row(&stored.index, key.as_ref());
-            keys.insert(handle, KeyState::new(&row, &stored, key.as_ref()));
-            key_rows.insert(handle, row.with_id(id_text(&stored.index.id)));
+        let users = match before {
+            Some(before) => self.users(&user_rows, &before.user_rows),
+            None => self.users(&user_rows, &user_rows),
+        };
+        let mut items = Vec::new();
+        for entry in inventory::read(&view, self.reader.as_ref())? {
+            items.push(Item::new(entry, &user_rows, &self.nodes));
         }
 
-        let earlier_rows = match before {
-            Some(before) => &before.user_rows,
-            None => &user_rows,
-        };
-        let users = self.users(&user_rows, earlier_rows);
-        let entries = inventory::read(&view, self.reader.as_ref())?.into_iter();
-        let items: Vec<_> =
-            entries.map(|entry| Item::new(entry, &user_rows, &self.nodes)).collect();
-        Ok(Snapshot { keys, key_rows, users, items, user_rows })
+        let mut snapshot = Snapshot { users, items, user_rows, ..Snapshot::default() };
+        self.add_keys(&mut snapshot, &view)?;
+        Ok(snapshot)
     }
 
+    fn add_keys(&self, snapshot: &mut Snapshot, view: &View<'_>) -> Result<(), Error> {
+        // Include deleted users, so that a key doesn't seem to change when its user is deleted.
+        let user_names = snapshot.user_rows.iter().map(|user| (user.id, user.name.clone()));
+        let table = KeyTable::new(Layout::Full, user_names.collect());
+
+        for handle in view.find_keys(&KeyFilter::default())? {
+            // Skip a key that a background process has deleted meanwhile.
+            let Some(mut record) = view.key(handle)? else { continue };
+            // A migration re-encrypts every key, which must not look like a change.
+            if self.will_migrate {
+                record.sealed.clear();
+            }
+
+            let decrypted = self.reader.as_ref().and_then(|reader| reader.read(&record));
+            let table_row = table.row(&record.index, decrypted.as_ref());
+            snapshot.keys.insert(handle, KeyState::new(&table_row, &record, decrypted.as_ref()));
+            snapshot.key_table.insert(handle, table_row.with_id(id_text(&record.index.id)));
+        }
+        Ok(())
+    }
+
+    /// Lists each account once for every state in which some nodes know it.
     fn users(&self, rows: &[UserRow], before: &[UserRow]) -> Vec<User> {
         let mut nodes_of: BTreeMap<User, Vec<NodeId>> = BTreeMap::new();
         for node in &self.nodes {

@@ -8,6 +8,8 @@ use std::os::unix::fs::{DirBuilderExt, symlink};
 use std::path::{self, Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use super::calls::Calls;
+use super::journal_reader::read_calls;
 use super::process::{Signals, Status};
 use super::snapshot::{Inspector, Snapshot};
 use super::{Error, Scenario, setup, sudo};
@@ -17,7 +19,7 @@ use crate::files::private_dir::{PrivateDir, temp_dir};
 use crate::installation;
 use crate::shell::warn;
 use kmu_cluster_setup::environment::{self, variable};
-use kmu_cluster_setup::run::{Conditions, Run};
+use kmu_cluster_setup::run::{Conditions, Progress, Run};
 use kmu_cluster_setup::run_directory::{PREFIX, Variables};
 use kmu_cluster_setup::{Options, read_settings};
 use kmu_hsm::settings::Settings;
@@ -64,25 +66,24 @@ impl Testbed {
         let signals = Signals::catch()?;
         let directory = temporary_directory()?;
 
-        let mut setup = ClusterCopy::new(directory.path(), &variables, Conditions::default())
+        let mut staging = ClusterCopy::new(directory.path(), &variables, Conditions::default())
             .map_err(Error::in_file(directory.path()))?;
-        let cluster = setup.run.cluster();
-        let options = Options { state: Some(cluster.clone().into()), ..scenario.cluster() };
-        match &scenario.from {
-            Some(from) => administration::copy(from, cluster.as_ref(), options.lock_timeout)?,
-            None => administration::init(&options, false)?,
-        };
+        let cluster = staging.run.cluster();
+        create_cluster(&cluster, &scenario)?;
         if let Some(file) = &scenario.setup
             && let Some(script) = script
         {
-            setup.run_setup(file, &script, &signals)?;
+            staging.run_setup(file, &script, &signals)?;
         }
 
         let inspector = Inspector::new(&cluster, &settings, scenario.lock_timeout)?;
         let before = inspector.snapshot(&cluster, None)?;
+
+        // Move the cluster out of the staging directory before that is deleted.
         let template = directory.path().join("template");
         fs::rename(cluster, &template).map_err(Error::in_file(&template))?;
-        drop(setup);
+        drop(staging);
+
         Ok(Self {
             scenario,
             inspector,
@@ -102,6 +103,10 @@ impl Testbed {
             .map_err(Error::in_file(parent))?;
         self.copy_template(&copy.run.cluster()).map_err(Error::in_file(parent))?;
         Ok(copy)
+    }
+
+    pub fn snapshot(&self, cluster: &ClusterCopy) -> Result<Snapshot, Error> {
+        self.inspector.snapshot(&cluster.run.cluster(), Some(&self.before))
     }
 
     /// No process has the prepared cluster open, so copying its files is safe.
@@ -137,6 +142,21 @@ impl ClusterCopy {
 
     pub fn directory(&self) -> &Path {
         self.directory.path()
+    }
+
+    /// Prepares the cluster for another run of the program.
+    pub fn restart(&self, conditions: Conditions) -> Result<(), Error> {
+        self.run.restart(conditions).map_err(Error::in_file(self.directory()))
+    }
+
+    pub fn progress(&self) -> Result<Progress, Error> {
+        self.run.progress().map_err(Error::in_file(self.directory()))
+    }
+
+    /// The calls so far of a program that was started in `working_directory`.
+    pub fn calls(&self, working_directory: &Path) -> Result<Calls, Error> {
+        let events = self.run.events().map_err(Error::in_file(self.directory()))?;
+        Ok(read_calls(events, working_directory))
     }
 
     /// Points a command at this cluster.
@@ -188,6 +208,16 @@ impl Drop for ClusterCopy {
         // If this fails, deleting the directory ends the run too.
         let _ = self.run.end();
     }
+}
+
+/// Creates a cluster in the directory `state`: a new one, or a copy of `--from`.
+fn create_cluster(state: &Path, scenario: &Scenario) -> Result<(), Error> {
+    let options = Options { state: Some(state.into()), ..scenario.cluster() };
+    match &scenario.from {
+        Some(from) => administration::copy(from, state.as_ref(), options.lock_timeout)?,
+        None => administration::init(&options, false)?,
+    };
+    Ok(())
 }
 
 fn temporary_directory() -> Result<PrivateDir, Error> {

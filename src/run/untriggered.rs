@@ -21,8 +21,15 @@ pub fn warnings(scenario: &Scenario, progress: &Progress) -> Vec<String> {
     }
 
     let unused = progress.untriggered(&settings.faults);
-    let (indexes, others) = untriggered(&lines, unused, &settings.nodes, progress.elapsed());
-    let listed = indexes.into_iter().map(|index| format!("the fault {:?}", lines[index]));
-    let others = others.iter().map(|fault| format!("the cluster file's {fault}"));
-    listed.chain(others).map(|fault| format!("{fault} was never triggered")).collect()
+    let (line_indexes, in_cluster_file) =
+        untriggered(&lines, unused, &settings.nodes, progress.elapsed());
+
+    let mut warnings = Vec::new();
+    for index in line_indexes {
+        warnings.push(format!("the fault {:?} was never triggered", lines[index]));
+    }
+    for fault in in_cluster_file {
+        warnings.push(format!("the cluster file's {fault} was never triggered"));
+    }
+    warnings
 }

@@ -63,6 +63,7 @@ fn sufficient_varying(
         return None;
     }
 
+    // Drop each kind that makes no difference, unless the user asked for it.
     for candidate in Varying::value_variants() {
         let others: Vec<_> = needed.iter().copied().filter(|kind| kind != candidate).collect();
         if !comparison.varying.contains(candidate) && agree_with(&others) {

@@ -39,6 +39,7 @@ impl Comparison<'_> {
 
         let mut damage = Vec::new();
         for Entry { description, attributes } in surplus(&expected, &actual) {
+            // A missing and an extra entry with the same description are one entry that differs.
             match extra.iter().position(|entry| entry.description == description) {
                 Some(index) => {
                     let names = extra.remove(index).attributes.differing_from(&attributes);

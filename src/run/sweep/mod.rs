@@ -110,6 +110,7 @@ fn run_and_report(sweep: &Sweep<'_>) -> Result<Status, Error> {
 
 /// Prints the findings, and returns kmu's exit status.
 fn print_summary(summary: &Summary<'_>, format: Format) -> Result<Status, Error> {
+    // An interruption decides the exit status even if printing fails.
     let printed = print(&summary.render(format));
     if let Some(error) = &summary.interruption {
         warn(error);
@@ -192,11 +193,14 @@ impl Sweep<'_> {
         results: &mut Vec<TrialResult>,
     ) -> Result<(), Error> {
         let mut plan = self.plan(normal);
+        // The requests of a second run are known only after one without a fault.
         if matches!(trial, Trial::SecondRunRequest(..)) && plan.contains(&Trial::SecondRun) {
             self.run_trial(Trial::SecondRun, normal)?;
             plan = self.second_run_plan();
         }
-        if !plan.iter().any(|planned| *planned == trial || planned.outage() == Some(trial)) {
+
+        let is_possible_outage = plan.iter().any(|planned| planned.outage() == Some(trial));
+        if !plan.contains(&trial) && !is_possible_outage {
             return Err(Error::Invalid(format!(
                 "a sweep of this program has no trial '{trial}'; sweep without --only, and copy \
                  the command from a finding"
@@ -262,6 +266,7 @@ impl Sweep<'_> {
                     "the fault \"{trial}\" was never triggered; the program must make the same \
                      requests in every run, and no fault in the cluster file may match them first"
                 ))),
+                // Outages and second runs may depend on timing, which is no reason to stop.
                 _ => Ok(TrialResult::new(trial, Judgment::NotRepeatable, &run, None)),
             };
         }

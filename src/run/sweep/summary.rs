@@ -120,26 +120,37 @@ impl Summary<'_> {
         )
     }
 
+    /// A group's headline, its indented details, and the command that reproduces it.
     fn group_lines(&self, group: &Group<'_>) -> Vec<String> {
         let example = example(group);
-        let mut details = Vec::new();
-        for failed in group.iter().filter_map(|finding| finding.result.failed.as_ref()) {
-            let line = format!("command: {}", failed.command);
-            if !details.contains(&line) {
-                details.push(line);
-            }
+        let mut lines = vec![example.headline()];
+        for command in self.failed_commands(group) {
+            lines.push(format!("      command: {}", escape_controls(command)));
         }
-        details.extend(example.details());
+        for detail in example.details() {
+            lines.push(format!("      {}", escape_controls(&detail)));
+        }
         if let Some(advice) = example.advice(self.hsm_count) {
-            details.push(format!("hint: {advice}"));
+            lines.push(format!("      hint: {advice}"));
         }
 
-        let mut lines = vec![example.headline()];
-        lines.extend(details.iter().map(|detail| format!("      {}", escape_controls(detail))));
-        // Line breaks and tabs in an argument must survive, so that the command can be pasted.
-        let command = self.options.command_for(example.result.trial, self.scenario);
-        lines.push(format!("      {}\n", escape_output(&command)));
+        // Line breaks and tabs in an argument must survive, so that this can be pasted.
+        let reproduction = self.options.command_for(example.result.trial, self.scenario);
+        lines.push(format!("      {}\n", escape_output(&reproduction)));
         lines
+    }
+
+    /// The distinct commands whose failure leads to this group.
+    fn failed_commands<'a>(&'a self, group: &'a Group<'_>) -> Vec<&'a String> {
+        let mut commands = Vec::new();
+        for finding in group {
+            let Some(failed) = &finding.result.failed else { continue };
+            let command = &failed.command;
+            if !commands.contains(&command) {
+                commands.push(command);
+            }
+        }
+        commands
     }
 
     /// The differences from AWS that `kmu run` would warn about, in a normal run or else in a trial.

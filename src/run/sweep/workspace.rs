@@ -10,7 +10,6 @@ use super::options::SweepOptions;
 use super::outcome::RunOutcome;
 use super::output::Output;
 use super::working_directory::{self, Template, nonempty_files};
-use crate::run::journal_reader::read_calls;
 use crate::run::process::{Group, Status};
 use crate::run::report::Report;
 use crate::run::testbed::{ClusterCopy, Testbed};
@@ -21,7 +20,7 @@ use kmu_cluster_setup::run::Conditions;
 pub struct Workspace<'a> {
     options: &'a SweepOptions,
     testbed: &'a Testbed,
-    copy: ClusterCopy,
+    cluster: ClusterCopy,
     pub directory: PathBuf,
     program: Vec<OsString>,
     /// Whether to print each run's output and report.
@@ -43,44 +42,47 @@ impl<'a> Workspace<'a> {
         testbed: &'a Testbed,
         files: &Template<'_>,
     ) -> Result<Self, Error> {
-        let mut copy = testbed.copy_cluster()?;
-        let directory = copy.directory().join("work");
+        let mut cluster = testbed.copy_cluster()?;
+        let directory = cluster.directory().join("work");
         files.copy_to(&directory)?;
-        copy.search_path = files.search_path(&copy.search_path, &directory);
+        cluster.search_path = files.search_path(&cluster.search_path, &directory);
         let program = files.command(&options.program, &directory)?;
-        Ok(Self { options, testbed, copy, directory, program, is_shown: false })
+        Ok(Self { options, testbed, cluster, directory, program, is_shown: false })
     }
 
     /// Runs the program on whatever earlier runs have left. `title` introduces it if it is shown.
     pub fn run(&self, title: &str, conditions: Conditions) -> Result<Observation, Error> {
-        let Self { testbed, copy, directory, .. } = self;
-        copy.run.restart(conditions).map_err(Error::in_file(copy.directory()))?;
-        let execution = self.execute(title, &self.program).map_err(|error| match error {
-            // Name the program as the user did, not by the path of its copy.
-            Error::Start { cause, .. } => {
-                Error::Start { program: (&self.options.program[0]).into(), cause }
-            }
-            error => error,
-        });
-        let Execution { status, output, _hanging } = execution?;
-
-        let progress = copy.run.progress().map_err(Error::in_file(copy.directory()))?;
+        self.cluster.restart(conditions)?;
+        // A program that hangs keeps running until `execution` is dropped, at the end.
+        let execution = self.execute_program(title)?;
         if self.is_shown {
-            let report = Report::new(testbed, copy, directory, &progress, status)?;
+            let report = Report::new(
+                self.testbed,
+                &self.cluster,
+                &self.directory,
+                &self.cluster.progress()?,
+                execution.status,
+            )?;
             stderr::print_text(&format!("\n{}\n", report.render(Format::Text)));
         }
 
-        let calls =
-            read_calls(copy.run.events().map_err(Error::in_file(copy.directory()))?, directory);
-        let snapshot = testbed.inspector.snapshot(&copy.run.cluster(), Some(&testbed.before))?;
-        let outcome = RunOutcome { snapshot, files: nonempty_files(directory)? };
-        Ok(Observation { status, calls, progress, outcome, output, failed_check: None })
+        Ok(Observation {
+            status: execution.status,
+            progress: self.cluster.progress()?,
+            calls: self.cluster.calls(&self.directory)?,
+            outcome: RunOutcome {
+                snapshot: self.testbed.snapshot(&self.cluster)?,
+                files: nonempty_files(&self.directory)?,
+            },
+            output: execution.output,
+            failed_check: None,
+        })
     }
 
     /// Runs the `--check` command, if there is one.
     pub fn check(&mut self) -> Result<Option<FailedCheck>, Error> {
         let Some(check) = &self.options.check else { return Ok(None) };
-        self.copy.clear_faults()?;
+        self.cluster.clear_faults()?;
         let Execution { status, output, .. } =
             self.execute("check", &["sh", "-c", check].map(OsString::from))?;
 
@@ -89,6 +91,16 @@ impl<'a> Workspace<'a> {
             Some(_) => Some(FailedCheck { output, exceeded: None }),
             None => Some(FailedCheck { output, exceeded: Some(self.options.timeout) }),
         })
+    }
+
+    fn execute_program(&self, title: &str) -> Result<Execution, Error> {
+        match self.execute(title, &self.program) {
+            // Name the program as the user did, not by the path of its copy.
+            Err(Error::Start { cause, .. }) => {
+                Err(Error::Start { program: PathBuf::from(&self.options.program[0]), cause })
+            }
+            result => result,
+        }
     }
 
     fn execute(&self, title: &str, words: &[OsString]) -> Result<Execution, Error> {
@@ -101,12 +113,13 @@ impl<'a> Workspace<'a> {
         let configure = |command: &mut Command| {
             command.current_dir(&self.directory).env("PWD", &self.directory);
             command.stdin(Stdio::null()).stdout(writer.try_clone()?).stderr(writer.try_clone()?);
-            self.copy.configure(command)
+            self.cluster.configure(command)
         };
         let timeout = Duration::from_secs(self.options.timeout.into());
         let (status, group) = self.testbed.signals.run_in_session(words, &configure, timeout)?;
 
-        // The output ends only once the background processes and our own writer are gone.
+        // Dropping the group ends any background processes. They and `writer` keep the output open.
+        // A command that hangs is left running, so that the journal shows where.
         let hanging = if status.is_none() {
             Some(group)
         } else {

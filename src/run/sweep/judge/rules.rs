@@ -115,6 +115,7 @@ pub fn duplicate(evidence: &Evidence<'_>) -> Option<Judgment> {
     let mut duplicates = BTreeSet::new();
     for (handle, key) in &evidence.cluster().keys {
         let name = &key.name;
+        // Only a new or changed key can have become a duplicate.
         if evidence.before.keys.get(handle) == Some(key) {
             continue;
         }
