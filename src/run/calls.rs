@@ -79,6 +79,11 @@ impl Calls {
         requests
     }
 
+    /// The call that sent the request with this number.
+    pub fn sender(&self, number: u64) -> Option<&Call> {
+        self.list.iter().find(|call| call.requests.iter().any(|request| request.number == number))
+    }
+
     /// The handles of the keys that were wrapped, exported or masked successfully.
     pub fn backups(&self) -> HashSet<u64> {
         self.list

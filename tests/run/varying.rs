@@ -67,3 +67,10 @@ fn second_run_gets_faults_unless_labels_vary() {
         assert_eq!(on_script(&scratch, "sweep", &options).status(), status, "{names}");
     }
 }
+
+#[test]
+fn command_is_listed_once_whatever_names_it_had() {
+    let scratch = scratch_with(&format!("hsm {CREATE} -l key-$$"));
+    let printed = on_script(&scratch, "sweep", &["--varying", "labels"]).stdout();
+    assert_eq!(printed.matches("command: genSymKey").count(), 1, "{printed}");
+}

@@ -15,6 +15,7 @@ pub struct TrialResult {
     /// The command that was running when the program ended or timed out.
     unfinished: Option<String>,
     last_line: Option<String>,
+    has_rerun: bool,
     /// The differences from AWS that the trial's runs relied on.
     pub differences: Vec<Difference>,
     /// The commands that a tool rejected in each run.
@@ -59,6 +60,7 @@ impl TrialResult {
             failed: FailedRequest::find(trial, run),
             unfinished: unfinished.map(|call| call.text.clone()),
             last_line: last.output.last().cloned(),
+            has_rerun: rerun.is_some(),
             differences,
             rejections,
         }
@@ -125,6 +127,9 @@ impl Finding<'_> {
         match self.verdict {
             TrialVerdict::FalseSuccess => "but the program exits with 0",
             TrialVerdict::LostKey => "and a key is lost",
+            TrialVerdict::Hang if self.result.has_rerun => {
+                "and a rerun doesn't exit within --timeout"
+            }
             TrialVerdict::Hang => "and the program doesn't exit within --timeout",
             TrialVerdict::UnsafeDeletion => "but the program goes on to delete a key",
             TrialVerdict::FixedHandles | TrialVerdict::UnhandledPadding => {
@@ -132,9 +137,7 @@ impl Finding<'_> {
             }
             TrialVerdict::UnsafeRerun => "and a rerun exits with 0 but goes wrong",
             TrialVerdict::BlockedRerun => "and a rerun fails although the cluster is unchanged",
-            TrialVerdict::EarlyDeletion => {
-                "and a key is gone although a rerun can't finish the job"
-            }
+            TrialVerdict::EarlyDeletion => "but a key is already deleted, and a rerun fails",
             TrialVerdict::Duplicate => "and a duplicate key remains after a failed rerun",
         }
     }

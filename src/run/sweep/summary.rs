@@ -145,7 +145,13 @@ impl Summary<'_> {
         let mut commands = Vec::new();
         for finding in group {
             let Some(failed) = &finding.result.failed else { continue };
-            let command = &failed.command;
+            let command = if self.options.varying.is_empty() || finding.result.trial.is_second_run()
+            {
+                &failed.command
+            } else {
+                // Each trial has other names in its commands, so use those of the normal run.
+                self.normal.sender(failed.request.number).map_or(&failed.command, |call| &call.text)
+            };
             if !commands.contains(&command) {
                 commands.push(command);
             }
