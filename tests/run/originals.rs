@@ -107,8 +107,20 @@ fn file_beyond_the_memory_limit_is_named_but_not_saved() {
     fs::File::create(scratch.path("image")).unwrap().set_len(64 << 20).unwrap();
     let errors = sweep(&scratch, &["./script"]).stderr();
     assert!(
-        errors.contains("/image (not saved: it was unreadable, or beyond the limit of 64 MiB)"),
+        errors.contains("/image wasn't saved: it was unreadable, or beyond the limit of 64 MiB"),
         "{errors}"
     );
     assert_eq!(Vec::from_iter(saved(&scratch, &errors).into_keys()), ["keys.txt"]);
+}
+
+#[test]
+fn target_of_a_link_is_saved_too() {
+    for (link, arguments) in
+        [("data/link", &["--copy", "data", "./script"][..]), ("~/link", &["./script"])]
+    {
+        let scratch = scratch_with(&format!("echo new > {link}; must findKey"));
+        scratch.shell(&format!("mkdir data other; echo old > other/key; ln -s ~/other/key {link}"));
+        let errors = sweep(&scratch, arguments).stderr();
+        assert_eq!(saved(&scratch, &errors), [("key".into(), "old\n".into())].into(), "{link}");
+    }
 }

@@ -19,8 +19,8 @@ const MEMORY_LIMIT: u64 = 64 << 20;
 /// Directories that other tools rewrite in the normal course of things.
 const UNWATCHED: [&str; 2] = [".git", "__pycache__"];
 
-const ADVICE: &str = "If you didn't make these changes, have the sweep run a copy of the program: \
-    pass --copy . and use relative paths.";
+const ADVICE: &str = "If you didn't make these changes, let the program work on copies: pass \
+    --copy . and use relative paths. A link to a file elsewhere needs a --copy of its own.";
 
 /// The watched files, by absolute path.
 #[derive(Default)]
@@ -36,18 +36,21 @@ enum Earlier {
 }
 
 impl Originals {
-    /// Watches a file whose copy is at `place` within `directory`.
-    pub fn watch_copied(&mut self, original: &Path, directory: &Path, place: &Path) {
-        let is_unwatched =
-            place.iter().any(|name| UNWATCHED.iter().any(|unwatched| name == *unwatched));
-        if !is_unwatched {
-            self.0.insert(original.to_owned(), Earlier::Copy(directory.join(place)));
-        }
+    pub fn watch_copied(&mut self, original: &Path, copy: PathBuf) {
+        self.0.insert(original.to_owned(), Earlier::Copy(copy));
     }
 
-    /// Watches the other regular files that are directly in `directories`.
-    pub fn watch_directories(&mut self, directories: &[PathBuf]) {
-        let mut files: Vec<_> = directories.iter().flat_map(|path| regular_files(path)).collect();
+    /// Watches those of `paths` that lead to a regular file, and aren't watched yet.
+    pub fn watch_in_memory(&mut self, paths: &[PathBuf]) {
+        let mut files = Vec::new();
+        for path in paths {
+            if let Ok(target) = path.canonicalize()
+                && let Ok(metadata) = target.metadata()
+                && metadata.is_file()
+            {
+                files.push((target, metadata));
+            }
+        }
         // Keys are small, so start with the smallest files.
         files.sort_by_key(|(_, metadata)| metadata.len());
 
@@ -74,30 +77,33 @@ impl Originals {
             return;
         }
 
-        let common = common_directory(self.0.keys());
-        let rescue = create_rescue_directory();
         let mut lines = vec![String::from("these files changed or disappeared during the sweep:")];
-        for (path, earlier) in &self.0 {
-            let mut line = format!("  {}", escape_controls(&path.to_string_lossy()));
-            if let Ok(directory) = &rescue
-                && let Ok(relative) = path.strip_prefix(&common)
-                && let Err(error) = earlier.save(&directory.join(relative))
-            {
-                line += &format!(" (not saved: {error})");
+        lines.extend(self.0.keys().map(|path| format!("  {}", printable(path))));
+        match create_rescue_directory() {
+            Ok(directory) => {
+                lines.push(String::from("Their earlier contents are here, until you delete them:"));
+                lines.push(format!("  {}", printable(&directory)));
+                lines.extend(self.save_all(&directory));
             }
-            lines.push(line);
+            Err(error) => {
+                lines.push(format!("Their earlier contents can't be saved in TMPDIR: {error}."))
+            }
         }
-
-        lines.push(match rescue {
-            Ok(directory) => format!(
-                "Their earlier contents are in this directory. Restore what you need, and then \
-                 delete it:\n  {}",
-                directory.display()
-            ),
-            Err(error) => format!("Their earlier contents can't be saved in TMPDIR: {error}."),
-        });
         lines.push(ADVICE.to_owned());
         warn(&lines.join("\n"));
+    }
+
+    /// Saves each file's earlier contents, and returns a message for each that can't be saved.
+    fn save_all(&self, directory: &Path) -> Vec<String> {
+        let depth = common_directory(self.0.keys()).components().count();
+        let mut errors = Vec::new();
+        for (path, earlier) in &self.0 {
+            let relative: PathBuf = path.components().skip(depth).collect();
+            if let Err(error) = earlier.save(&directory.join(relative)) {
+                errors.push(format!("{} wasn't saved: {error}.", printable(path)));
+            }
+        }
+        errors
     }
 }
 
@@ -158,24 +164,20 @@ fn starts_with(path: &Path, mut prefix: impl BufRead) -> bool {
     false
 }
 
-fn regular_files(directory: &Path) -> Vec<(PathBuf, Metadata)> {
-    let entries = match fs::read_dir(directory) {
-        Ok(entries) => entries,
+/// The paths of everything that is directly in `directory`.
+pub fn children(directory: &Path) -> Vec<PathBuf> {
+    match fs::read_dir(directory) {
+        Ok(entries) => entries.flatten().map(|entry| entry.path()).collect(),
         Err(error) => {
             warn(&format_args!("can't watch {} for changes: {error}", directory.display()));
-            return Vec::new();
-        }
-    };
-
-    let mut files = Vec::new();
-    for entry in entries.flatten() {
-        if let Ok(metadata) = entry.metadata()
-            && metadata.is_file()
-        {
-            files.push((entry.path(), metadata));
+            Vec::new()
         }
     }
-    files
+}
+
+/// Whether a copied file with this relative path is watched.
+pub fn is_watched(place: &Path) -> bool {
+    !UNWATCHED.iter().any(|directory| place.iter().any(|name| name == *directory))
 }
 
 /// The deepest directory that contains all of these absolute paths.
@@ -195,4 +197,8 @@ fn create_rescue_directory() -> io::Result<PathBuf> {
     let mut builder = tempfile::Builder::new();
     builder.prefix("kmu-originals-").permissions(Permissions::from_mode(0o700));
     Ok(builder.tempdir_in(temp_dir())?.keep())
+}
+
+fn printable(path: &Path) -> String {
+    escape_controls(&path.to_string_lossy())
 }

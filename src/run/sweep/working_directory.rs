@@ -13,7 +13,7 @@ use std::{env, io};
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
 use walkdir::WalkDir;
 
-use super::originals::Originals;
+use super::originals::{self, Originals};
 use crate::run::Error;
 use crate::run::process::{self, Signals};
 use crate::run::testbed::Testbed;
@@ -113,30 +113,31 @@ impl<'a> Template<'a> {
     /// Starts watching the copied files and, if the original of `program` runs from below the
     /// `current` directory, the files beside it.
     pub fn watch_originals(&self, program: &[OsString], current: &Path) -> io::Result<Originals> {
-        let mut originals = Originals::default();
-        for (place, entry) in &self.entries {
+        let mut watched = Originals::default();
+        let mut uncopied = Vec::new();
+        for (place, entry) in self.entries.iter().filter(|(place, _)| originals::is_watched(place))
+        {
             if entry.metadata.is_file() {
-                originals.watch_copied(&entry.source, &self.directory, place);
+                watched.watch_copied(&entry.source, self.directory.join(place));
+            } else if entry.metadata.is_symlink() {
+                // The link's copy may still lead to the original target.
+                uncopied.push(entry.source.clone());
             }
         }
 
-        let mut directories = Vec::new();
-        for file in self.program_files(program)? {
-            // A script that is started through a link may work beside the link or beside its target.
-            for mut directory in [resolve_directories(&file), file.canonicalize()?] {
-                directory.pop();
-                let is_copy = directory.starts_with(&self.directory);
-                if directory.starts_with(current) && !is_copy {
-                    directories.push(directory);
-                }
+        for directory in self.program_directories(program)? {
+            let is_copy = directory.starts_with(&self.directory);
+            if directory.starts_with(current) && !is_copy {
+                uncopied.extend(originals::children(&directory));
             }
         }
-        originals.watch_directories(&directories);
-        Ok(originals)
+        watched.watch_in_memory(&uncopied);
+        Ok(watched)
     }
 
-    /// The files that a run may execute: the program, and any argument that is an absolute path.
-    fn program_files(&self, program: &[OsString]) -> io::Result<Vec<PathBuf>> {
+    /// The directories of the files that a run may execute: the program, and any argument that is an
+    /// absolute path.
+    fn program_directories(&self, program: &[OsString]) -> io::Result<BTreeSet<PathBuf>> {
         let words = self.command(program, &self.directory)?;
         let mut files: Vec<_> = words.iter().map(PathBuf::from).collect();
         if let Some(name) = words.first()
@@ -147,8 +148,14 @@ impl<'a> Template<'a> {
         }
 
         files.retain(|file| file.is_absolute() && file.is_file());
-        files.dedup();
-        Ok(files)
+
+        // A script that is started through a link may work beside the link or beside its target.
+        let mut directories = BTreeSet::new();
+        for file in files {
+            directories.insert(resolve_directories(&file).with_file_name(""));
+            directories.insert(file.canonicalize()?.with_file_name(""));
+        }
+        Ok(directories)
     }
 
     /// The place of the file with this absolute path, if its whole directory is copied.
