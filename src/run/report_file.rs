@@ -8,6 +8,9 @@ use std::path::Path;
 use super::{Error, RunOptions, Scenario, expected, report};
 use crate::files::write_file::is_same_file;
 
+/// What may precede a file's name, as in `--in=FILE`, `@FILE`, `file:FILE` and `file://FILE`.
+const PREFIX_ENDS: [&str; 4] = ["=", "@", ":", "://"];
+
 /// Rejects a file that can't or mustn't be written, before the program runs in vain.
 pub fn check(file: &Path, options: &RunOptions, scenario: &Scenario) -> Result<(), Error> {
     if file.is_dir() {
@@ -54,13 +57,14 @@ fn role_as_input(file: &Path, options: &RunOptions, scenario: &Scenario) -> Opti
     None
 }
 
-/// Whether an argument names `file`, either as a whole or as in `--input=FILE`.
+/// Whether an argument names `file`, either as a whole or after a prefix.
 fn names(argument: &OsStr, file: &Path) -> bool {
     if is_same_file(Path::new(argument), file) {
         return true;
     }
-    let value = argument.as_bytes().splitn(2, |byte| *byte == b'=').nth(1);
-    value.is_some_and(|value| is_same_file(Path::new(OsStr::from_bytes(value)), file))
+    let Some(argument) = argument.to_str() else { return false };
+    let mut splits = PREFIX_ENDS.iter().filter_map(|end| argument.split_once(end));
+    splits.any(|(_, value)| is_same_file(Path::new(value), file))
 }
 
 /// Whether `file` is a regular file that is neither empty nor an earlier report.

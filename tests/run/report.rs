@@ -379,7 +379,7 @@ fn expect_reads_a_report_of_several_megabytes() {
 #[test]
 fn report_overwrites_an_argument_only_if_it_is_empty_or_a_report() {
     let scratch = scratch_with("hsm findKey");
-    for argument in ["file", "./tmp/../file", "--input=file"] {
+    for argument in ["file", "./tmp/../file", "--input=file", "@file", "fileb://file"] {
         let run = |format| {
             kmu(
                 &scratch,
