@@ -5,7 +5,9 @@ use std::collections::{HashMap, HashSet};
 
 use super::differences::{KnownDifference, Severity};
 use kmu_cluster_setup::cryptoki;
-use kmu_cluster_setup::run::journal::{Argument, CallResult, Cause, Difference, SentRequest};
+use kmu_cluster_setup::run::journal::{
+    Argument, CallResult, Cause, Difference, RequestKind, SentRequest,
+};
 use kmu_hsm::return_code::ReturnCode;
 
 /// The message for a program whose calls overlapped.
@@ -40,6 +42,8 @@ pub struct Calls {
     pub list: Vec<Call>,
     /// The calls that failed or were rejected, listed or not. Probes for attributes don't count.
     pub failures: Vec<Call>,
+    /// Whether a call failed, and the program got nothing done afterward.
+    pub ends_with_failure: bool,
     /// Whether any tool or library ran, even without making a call.
     pub has_client: bool,
     /// How each new key was created, by handle.
@@ -151,6 +155,13 @@ impl Call {
         let only_reads =
             !self.is_refused && self.requests.iter().all(|request| !request.has_effect);
         only_reads && cryptoki::is_unavailable_attribute(code)
+    }
+
+    /// Whether the call successfully found, used or created something.
+    pub fn is_progress(&self) -> bool {
+        use RequestKind::{Create, Find, Use};
+        !self.has_failed()
+            && self.requests.iter().any(|request| matches!(request.kind, Create | Find | Use))
     }
 
     /// Whether a report lists the call.

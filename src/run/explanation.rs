@@ -16,7 +16,8 @@ const CREDENTIALS: &str = "Check the credentials that the program logs in with."
 
 const USERS: &str = "A run has only the default users, unless you pass --cluster or --from.";
 
-const SETUP: &str = "If the program needs existing keys, create them with --setup FILE.";
+const SETUP: &str = "A run starts with only the keys of --setup FILE or --from STATE. Check that \
+    they include the ones that the program needs.";
 
 const FACTORY: &str = "The run's cluster is already activated. To rehearse an activation, create a \
     factory cluster with kmu --state DIRECTORY cluster init --factory, and pass --from DIRECTORY.";
@@ -38,7 +39,11 @@ pub fn last_failure(calls: &Calls) -> Option<String> {
             reasons.push(line);
         }
     }
-    if reasons.is_empty() {
+    if reasons.is_empty() && call.arguments.contains(&Argument::Secret) {
+        reasons.push(String::from(
+            "withheld, because it may quote a password; run the command by hand",
+        ));
+    } else if reasons.is_empty() {
         reasons.push(format!("{}; run it by hand to see why", call.result_text()));
     }
 
@@ -52,12 +57,13 @@ pub fn last_failure(calls: &Calls) -> Option<String> {
 
 /// How to give the program the cluster that it seems to expect. It started with the cluster `before`.
 pub fn cluster_advice(calls: &Calls, before: &Snapshot) -> Option<String> {
-    let Some(call) = calls.failures.last() else {
+    if !calls.ends_with_failure {
         // A search that finds nothing isn't a failed call.
         let may_lack_keys = before.keys.is_empty() && has_only_searched(calls);
         return if may_lack_keys { Some(SETUP.to_owned()) } else { None };
-    };
+    }
 
+    let call = calls.failures.last()?;
     Some(match cause(call, before)? {
         Cause::Credentials if call.client == cloudhsm_cli::NAME => {
             format!("{CLI_CREDENTIALS} {USERS}")

@@ -28,8 +28,14 @@ pub fn read_calls(events: Vec<(Thread, Event)>, directory: &Path) -> Calls {
     }
 
     let mut calls = Calls { overlapped: reader.has_overlap(), has_client, ..reader.calls };
-    let failures = calls.list.iter().filter(|call| call.has_failed() && !call.is_probe());
-    calls.failures = failures.cloned().collect();
+    for call in &calls.list {
+        if call.has_failed() && !call.is_probe() {
+            calls.failures.push(call.clone());
+            calls.ends_with_failure = true;
+        } else if call.is_progress() {
+            calls.ends_with_failure = false;
+        }
+    }
     calls.list.retain(Call::is_listed);
     calls
 }

@@ -133,3 +133,9 @@ fn creation_that_the_library_refuses_is_a_warning_but_not_in_the_report() {
     );
     assert!(!on_script(&scratch, "run", &[]).stderr().contains("C_CreateObject"));
 }
+
+#[test]
+fn failure_that_the_program_got_past_gets_no_advice() {
+    let scratch = scratch_with("hsm deleteKey -k 99; must findKey; cat missing");
+    assert_eq!(advice_in(&on_script(&scratch, "sweep", &[]).stderr()), "--copy PATH");
+}

@@ -147,7 +147,7 @@ fn advice(
 
     let mut advice = Vec::new();
     // If the last call worked, the program failed for a reason that kmu can't see.
-    let ended_with_failure = run.calls.list.last().is_some_and(Call::has_failed);
+    let ended_with_failure = run.calls.ends_with_failure;
     if !ended_with_failure {
         let setup_files = if testbed.scenario.setup.is_some() {
             ", including those that --setup writes"
