@@ -12,7 +12,7 @@ use crate::text_encodings::for_each_encoding;
 const PUBLIC: &str = "importPubKey";
 const PRIVATE: &str = "importPrivateKey -w 4";
 
-const ADVICE: &str = "; this gets its key out: ";
+const ADVICE: &str = "; convert it with: ";
 
 /// Shell functions that write the unsupported files to standard output.
 const FUNCTIONS: &str = r#"
@@ -35,12 +35,13 @@ const CONVERTIBLE: &[Case] = &[
     ("openssl req -new -key rsa.pem -subj /CN=x", PUBLIC, "it is a certificate request"),
     ("bundle", PUBLIC, "it is a PKCS#12 file"),
     ("bundle", PRIVATE, "it is a PKCS#12 file"),
+    ("bundle -nocerts", PUBLIC, "it is a PKCS#12 file"),
     ("cat rsa.pem", PUBLIC, "it is a private key"),
     ("openssl pkey -in rsa.pem -outform DER", PUBLIC, "it is a private key"),
     ("openssl pkey -in ec.pem -outform DER", PRIVATE, "in DER format"),
     ("pkcs8 rsa.pem -nocrypt", PRIVATE, "in DER format"),
-    ("openssl pkey -pubin -in rsa.pub -outform DER", PUBLIC, "it is a public key"),
-    ("openssl rsa -in rsa.pem -RSAPublicKey_out -outform DER", PUBLIC, "it is a public key"),
+    ("openssl pkey -pubin -in rsa.pub -outform DER", PUBLIC, "in DER format"),
+    ("openssl rsa -in rsa.pem -RSAPublicKey_out -outform DER", PUBLIC, "in DER format"),
     ("cat encrypted.pem", PRIVATE, "encrypted with a password"),
     ("openssl ec -in ec.pem -aes128 -passout pass:example_pwd", PRIVATE, "encrypted"),
     ("pkcs8 ec.pem", PRIVATE, "encrypted with a password"),
@@ -51,6 +52,11 @@ const CONVERTIBLE: &[Case] = &[
     ("escaped ec.pem", PRIVATE, r"it has \n in the place of line ends"),
     ("escaped ec.pub", PUBLIC, r"it has \n in the place of line ends"),
     ("explicit", PRIVATE, "explicit curve parameters"),
+    ("explicit", PUBLIC, "it is a private key"),
+    ("explicit -outform DER", PUBLIC, "it is a private key"),
+    ("explicit -outform DER", PRIVATE, "in DER format"),
+    ("explicit > key; pkcs8 key -nocrypt", PRIVATE, "in DER format"),
+    ("explicit -pubout -outform DER", PUBLIC, "in DER format"),
     ("explicit -pubout", PUBLIC, "explicit curve parameters"),
     ("pkcs8 rsa.pem -nocrypt | long_length | armor 'PRIVATE KEY'", PRIVATE, "strict DER"),
     ("(pkcs8 ec.pem -nocrypt; echo) | armor 'PRIVATE KEY'", PRIVATE, "strict DER"),
@@ -187,14 +193,52 @@ fn conversion_works_for_any_name_and_changes_no_file() {
 }
 
 #[test]
-fn private_key_conversion_spares_a_file_that_appears_after_the_message() {
-    let scratch = Scratch::new();
-    scratch.write("key.pem", make("sed 's/^/ /' ec.pem"));
-    let command = suggested_command(&import(&scratch, PRIVATE, "key.pem").stderr());
+fn conversion_spares_a_file_that_appears_after_the_message() {
+    for (command, key, output) in
+        [(PRIVATE, "ec.pem", "converted-input.pem"), (PUBLIC, "ec.pub", "key.pem")]
+    {
+        let scratch = Scratch::new();
+        scratch.write("input", make(&format!("sed 's/^/ /' {key}")));
+        let conversion = suggested_command(&import(&scratch, command, "input").stderr());
 
-    scratch.write("converted-key.pem", "another key");
-    assert!(!scratch.shell(&command).status.success());
-    assert_eq!(scratch.read("converted-key.pem"), "another key");
+        scratch.write(output, "another key");
+        assert!(!scratch.shell(&conversion).status.success());
+        assert_eq!(scratch.read(output), "another key");
+    }
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn conversion_can_be_retried_after_a_wrong_password() {
+    for script in ["cat encrypted.pem", "bundle", "bundle -legacy"] {
+        let scratch = Scratch::new();
+        scratch.write("input", make(script));
+        for command in [PUBLIC, PRIVATE] {
+            let conversion = suggested_command(&import(&scratch, command, "input").stderr());
+            assert!(!scratch.shell(&conversion.replace("example_pwd", "typo")).status.success());
+            assert!(scratch.shell(&conversion).status.success(), "{conversion}");
+            assert!(!scratch.shell(&conversion).status.success(), "overwrites: {conversion}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn both_imports_explain_a_file_that_no_conversion_would_fix() {
+    for (script, explanation) in [
+        (":", "it is empty"),
+        ("bundle -nokeys", "only certificates"),
+        ("sed s/PUBLIC/PRIVATE/ ec.pub", "of an X.509 public key must say PUBLIC KEY"),
+        ("pkcs8 ec.pem -nocrypt | armor 'PUBLIC KEY'", "private key must say PRIVATE KEY"),
+        ("openssl genrsa 512 | openssl pkey -outform DER", "has 512 bits"),
+        ("sed 3d rsa.pem", "the key cannot be read"),
+        (r"tr '\n' ' ' < ec.pem", "damaged"),
+        (r"certificate | tr -d '\n'", "damaged"),
+    ] {
+        let content = make(script);
+        check_explanation(&content, PUBLIC, explanation);
+        check_explanation(&content, PRIVATE, explanation);
+    }
 }
 
 #[test]
@@ -243,14 +287,21 @@ fn oversized_rsa_numbers_are_named() {
 
 #[test]
 fn mgmt_util_names_the_cause_only_on_standard_error() {
-    let scratch = Scratch::new();
-    scratch.write("key", rsa_public_key(&[0xff; 64], &[3]));
-    scratch.write("token", "x");
     let lines = "loginHSM CO admin admin_pwd\nregisterQuorumPubKey CO admin token token key\n";
+    let der = pem::read_public_key(&keys::file("rsa.pub")).unwrap().der;
+    for (content, output, cause) in [
+        (rsa_public_key(&[0xff; 64], &[3]), "key: the key cannot be read\n", "has 512 bits"),
+        (der, "key: it is a public key; this gets its key out: ", "in DER format, not PEM"),
+        (Vec::new(), "key: it has no public key in PEM form", "key: it is empty"),
+    ] {
+        let scratch = Scratch::new();
+        scratch.write("key", content);
+        scratch.write("token", "x");
 
-    let finished = scratch.run(&["--ephemeral", "cloudhsm_mgmt_util"], lines);
-    assert!(finished.stdout().contains("key: the key cannot be read\n"), "{}", finished.stdout());
-    assert!(finished.stderr().contains("key: the RSA key has 512 bits"), "{}", finished.stderr());
+        let finished = scratch.run(&["--ephemeral", "cloudhsm_mgmt_util"], lines);
+        assert!(finished.stdout().contains(output), "{}", finished.stdout());
+        assert!(finished.stderr().contains(cause), "{}", finished.stderr());
+    }
 }
 
 #[test]

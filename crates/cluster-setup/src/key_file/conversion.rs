@@ -2,6 +2,9 @@
 
 use std::path::Path;
 
+use kmu_hsm::crypto::diagnosis::{self, Cause};
+use kmu_hsm::crypto::{Error, pem};
+
 use crate::suggestion::{quoted_path, unused_name};
 use crate::text::{Encoding, utf8};
 
@@ -14,26 +17,58 @@ pub enum KeyKind {
     Private,
 }
 
+impl KeyKind {
+    /// Checks that `text` has a usable PEM key of this kind.
+    pub fn check(self, text: &[u8]) -> Result<(), Error> {
+        match self {
+            Self::Public => pem::read_public_key(text).map(drop),
+            Self::Private => pem::read_private_key(text).map(drop),
+        }
+    }
+
+    /// Explains why [`Self::check`] rejects `text`, if its key is well-formed.
+    pub fn diagnose(self, text: &[u8]) -> Option<Cause> {
+        match self {
+            Self::Public => diagnosis::of_public_pem(text),
+            Self::Private => diagnosis::of_private_pem(text),
+        }
+    }
+}
+
 /// Why a file has no usable key, and how to get one.
 pub struct Problem {
     pub description: String,
+    /// Replaces `description` in output that scripts may match.
+    pub stable_description: Option<String>,
     pub conversion: Option<Conversion>,
 }
 
 impl Problem {
     pub fn new(description: impl ToString) -> Self {
-        Self { description: description.to_string(), conversion: None }
+        Self { description: description.to_string(), stable_description: None, conversion: None }
     }
 
     pub fn solved_by(description: impl ToString, conversion: Conversion) -> Self {
-        Self { description: description.to_string(), conversion: Some(conversion) }
+        Self { conversion: Some(conversion), ..Self::new(description) }
+    }
+
+    /// Describes the problem more precisely, except in output that scripts may match.
+    pub fn refined(self, description: &str) -> Self {
+        Self {
+            description: description.to_owned(),
+            stable_description: Some(self.description),
+            conversion: self.conversion,
+        }
     }
 }
 
 /// A command that writes a PEM key to a new file.
 pub struct Conversion {
     /// The command, in which `FILE` stands for the input's path, `INPUT` for OpenSSL's `-inform`
-    /// and `-in` options, and `OUTPUT` for the new file. A private key must be written with `>`.
+    /// and `-in` options, and `OUTPUT` for the new file, which must be created with `>`.
+    ///
+    /// A command that asks for a password should hold its output in a variable, so that a typo
+    /// leaves no empty file in the way of a retry.
     pub template: &'static str,
     pub input: Input,
     pub output: Output,
@@ -61,7 +96,7 @@ impl From<KeyKind> for Output {
     }
 }
 
-pub const REWRITE_PUBLIC_KEY: &str = "openssl pkey -pubin INPUT -out OUTPUT";
+pub const REWRITE_PUBLIC_KEY: &str = "openssl pkey -pubin INPUT > OUTPUT";
 pub const REWRITE_PRIVATE_KEY: &str = "openssl pkey INPUT > OUTPUT";
 
 impl Conversion {
@@ -74,13 +109,19 @@ impl Conversion {
         Self { template, input: Input::Text, output: kind.into() }
     }
 
-    /// Replaces explicit curve parameters with the curve's name.
-    pub fn name_curve(kind: KeyKind) -> Self {
-        let template = match kind {
-            KeyKind::Public => "openssl ec -pubin INPUT -param_enc named_curve > OUTPUT",
-            KeyKind::Private => "openssl ec INPUT -param_enc named_curve > OUTPUT",
+    /// Gets the `wanted` key from a `source` key, and replaces its explicit curve parameters with
+    /// the curve's name.
+    pub fn name_curve(source: KeyKind, input: Input, wanted: KeyKind) -> Self {
+        let template = match (source, wanted) {
+            (KeyKind::Public, _) => "openssl ec -pubin INPUT -param_enc named_curve > OUTPUT",
+            (KeyKind::Private, KeyKind::Public) => {
+                "openssl ec INPUT -pubout -param_enc named_curve > OUTPUT"
+            }
+            (KeyKind::Private, KeyKind::Private) => {
+                "openssl ec INPUT -param_enc named_curve > OUTPUT"
+            }
         };
-        Self { template, input: Input::Text, output: kind.into() }
+        Self { template, input, output: wanted.into() }
     }
 
     /// The command that converts `file`, or `None` if it wouldn't work when pasted.
@@ -105,9 +146,9 @@ impl Conversion {
             .replace("OUTPUT", &output_name)
             .replace("FILE", &path);
 
+        // If the name is taken by the time the command runs, `set -C` makes `>` fail.
         match self.output {
-            Output::Public { .. } => Some(command),
-            // If the name is taken by the time the command runs, `set -C` makes `>` fail.
+            Output::Public { .. } => Some(format!("(set -C; {command})")),
             Output::Private => Some(format!("(umask 077; set -C; {command})")),
         }
     }

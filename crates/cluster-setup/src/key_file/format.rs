@@ -1,7 +1,9 @@
 //! Recognizes the file formats that users mistake for a PEM key.
 
 use kmu_hsm::crypto::asymmetric::PublicKey;
-use kmu_hsm::crypto::diagnosis::{Structure, contains, is_convertible_ssh_key};
+use kmu_hsm::crypto::diagnosis::{Cause, Structure, contains, is_convertible_ssh_key};
+use kmu_hsm::crypto::{Error, pem};
+use zeroize::Zeroizing;
 
 use super::conversion::{
     Conversion, Input, KeyKind, Problem, REWRITE_PRIVATE_KEY, REWRITE_PUBLIC_KEY,
@@ -24,11 +26,13 @@ pub fn problem(content: &[u8], wanted: KeyKind) -> Problem {
         return text_problem(format, &text, wanted);
     }
     if let Some(format) = Format::of_der(content) {
-        return format.problem(Input::Der, wanted);
+        return der_problem(format, content, wanted);
     }
 
     let label = kind.to_uppercase();
-    Problem::new(format!("it has no {kind} key in PEM form (-----BEGIN {label} KEY-----)"))
+    let no_key =
+        Problem::new(format!("it has no {kind} key in PEM form (-----BEGIN {label} KEY-----)"));
+    if text.trim_ascii().is_empty() { no_key.refined("it is empty") } else { no_key }
 }
 
 /// Describes a text file, leaving out the format's conversion if it would fail on this one.
@@ -36,10 +40,80 @@ fn text_problem(format: Format, text: &[u8], wanted: KeyKind) -> Problem {
     if contains(text, b"-----BEGIN ") && !contains(text, b"-----END ") {
         return Problem::new(format!("{}, and its END line is missing", format.description()));
     }
+    if has_joined_lines(text) {
+        return Problem::new(format!("{}, and its line breaks are damaged", format.description()));
+    }
     if format == Format::SshPrivateKey && !is_convertible_ssh_key(text) {
         return Problem::new("it is an SSH key, and only RSA, DSA and ECDSA keys can be converted");
     }
-    format.problem(Input::Text, wanted)
+    checked_problem(format, Input::Text, text, wanted)
+}
+
+/// Whether a BEGIN or END marker shares its line with the body of the PEM block.
+fn has_joined_lines(text: &[u8]) -> bool {
+    text.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii).any(|line| {
+        let continues_after_begin = line.starts_with(b"-----BEGIN ") && !line.ends_with(b"-----");
+        let has_text_before_end = contains(line, b"-----END ") && !line.starts_with(b"-----END ");
+        continues_after_begin || has_text_before_end
+    })
+}
+
+/// Describes a binary file, leaving out the format's conversion if it would fail on this one.
+fn der_problem(format: Format, der: &[u8], wanted: KeyKind) -> Problem {
+    let is_pkcs12 = matches!(format, Format::Pkcs12 | Format::LegacyPkcs12);
+    if is_pkcs12 && !KEY_BAGS.iter().any(|oid| contains(der, oid)) {
+        return Problem::new("it is a PKCS#12 file that seems to hold only certificates");
+    }
+
+    if let Some(structure) = Structure::of(der)
+        && let Ok(text) = pem::write(structure.pem_label(), der).map(Zeroizing::new)
+    {
+        return checked_problem(format, Input::Der, text.as_bytes(), wanted);
+    }
+    format.problem(Input::Der, wanted)
+}
+
+/// Describes a file whose PEM form is `text`. If that is an unencrypted key, checks that the
+/// conversion would make it usable.
+fn checked_problem(format: Format, input: Input, text: &[u8], wanted: KeyKind) -> Problem {
+    let problem = format.problem(input, wanted);
+    let source = match format {
+        Format::PublicKey => KeyKind::Public,
+        Format::PrivateKey => KeyKind::Private,
+        _ => return problem,
+    };
+    let Err(error) = source.check(text) else { return problem };
+
+    let cause = source.diagnose(text);
+    if let Some(mismatch @ Cause::WrongLabel(_)) = cause {
+        return Problem::new(mismatch);
+    }
+    if problem.conversion.is_none() {
+        return problem;
+    }
+    if error == Error::ExplicitCurve {
+        let conversion = Conversion::name_curve(source, input, wanted);
+        return Problem { conversion: Some(conversion), ..problem };
+    }
+    if is_fixed_by_conversion(error, cause, wanted) {
+        return problem;
+    }
+
+    let reason = match cause {
+        Some(cause) => cause.to_string(),
+        None => error.to_string(),
+    };
+    Problem::new(format!("{}, and {reason}", problem.description))
+}
+
+/// Whether OpenSSL gets a usable `wanted` key from a key that kmu rejects with `error`.
+fn is_fixed_by_conversion(error: Error, cause: Option<Cause>, wanted: KeyKind) -> bool {
+    let has_usable_public_half = match cause {
+        Some(Cause::NotDer) => return true,
+        Some(cause) => matches!(cause, Cause::FakeKey(_)),
+        None => matches!(error, Error::SeveralPrimes | Error::SeveralKeys),
+    };
+    wanted == KeyKind::Public && has_usable_public_half
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -78,6 +152,13 @@ const CERTIFICATE_VERSION: &[u8] = &[0xa0];
 
 /// The OID of pbeWithSHAAnd40BitRC2-CBC, RFC 7292 appendix C.
 const RC2_ENCRYPTION: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 12, 1, 6];
+
+/// The OIDs of keyBag and pkcs8ShroudedKeyBag, RFC 7292 section 4.2. Common tools leave them
+/// unencrypted.
+const KEY_BAGS: [&[u8]; 2] = [
+    &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 12, 10, 1, 1],
+    &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 12, 10, 1, 2],
+];
 
 impl Format {
     fn of_text(text: &[u8]) -> Option<Self> {
@@ -130,7 +211,12 @@ impl Format {
         let Some(template) = template else {
             return Problem::new(format!("{description}, and a private key is needed"));
         };
-        Problem::solved_by(description, Conversion { template, input, output: wanted.into() })
+        let conversion = Conversion { template, input, output: wanted.into() };
+        let problem = Problem::solved_by(description, conversion);
+        if self == Self::PublicKey && input == Input::Der {
+            return problem.refined("it is a public key in DER format, not PEM");
+        }
+        problem
     }
 
     fn description(self) -> &'static str {
@@ -149,13 +235,15 @@ impl Format {
         match self {
             Self::SshPrivateKey | Self::SshPublicKey => "ssh-keygen -e -m PKCS8 -f FILE > OUTPUT",
             Self::Pkcs12 => {
-                "openssl pkcs12 -in FILE -clcerts -nokeys | openssl x509 -pubkey -noout > OUTPUT"
+                "key=$(openssl pkcs12 -in FILE -nocerts -nodes | openssl pkey -pubout) \
+                 && echo \"$key\" > OUTPUT"
             }
             Self::LegacyPkcs12 => {
-                "openssl pkcs12 -legacy -in FILE -clcerts -nokeys | \
-                 openssl x509 -pubkey -noout > OUTPUT"
+                "key=$(openssl pkcs12 -legacy -in FILE -nocerts -nodes | openssl pkey -pubout) \
+                 && echo \"$key\" > OUTPUT"
             }
-            Self::EncryptedKey | Self::PrivateKey => "openssl pkey INPUT -pubout -out OUTPUT",
+            Self::EncryptedKey => r#"key=$(openssl pkey INPUT -pubout) && echo "$key" > OUTPUT"#,
+            Self::PrivateKey => "openssl pkey INPUT -pubout > OUTPUT",
             Self::CertificateRequest => "openssl req INPUT -pubkey -noout > OUTPUT",
             Self::Certificate => "openssl x509 INPUT -pubkey -noout > OUTPUT",
             Self::PublicKey => REWRITE_PUBLIC_KEY,
@@ -167,9 +255,16 @@ impl Format {
             Self::SshPrivateKey => {
                 Some("cat FILE > OUTPUT && ssh-keygen -p -N '' -m PKCS8 -f OUTPUT")
             }
-            Self::Pkcs12 => Some("openssl pkcs12 -in FILE -nocerts -nodes > OUTPUT"),
-            Self::LegacyPkcs12 => Some("openssl pkcs12 -legacy -in FILE -nocerts -nodes > OUTPUT"),
-            Self::EncryptedKey | Self::PrivateKey => Some(REWRITE_PRIVATE_KEY),
+            Self::Pkcs12 => Some(
+                "key=$(openssl pkcs12 -in FILE -nocerts -nodes | openssl pkey) \
+                 && echo \"$key\" > OUTPUT",
+            ),
+            Self::LegacyPkcs12 => Some(
+                "key=$(openssl pkcs12 -legacy -in FILE -nocerts -nodes | openssl pkey) \
+                 && echo \"$key\" > OUTPUT",
+            ),
+            Self::EncryptedKey => Some(r#"key=$(openssl pkey INPUT) && echo "$key" > OUTPUT"#),
+            Self::PrivateKey => Some(REWRITE_PRIVATE_KEY),
             Self::SshPublicKey | Self::CertificateRequest | Self::Certificate | Self::PublicKey => {
                 None
             }

@@ -1,6 +1,5 @@
 //! Recognizes PEM that was indented, escaped or embedded for use in a configuration file.
 
-use kmu_hsm::crypto::pem;
 use zeroize::Zeroizing;
 
 use super::conversion::{Conversion, Input, KeyKind, Output, Problem};
@@ -59,11 +58,7 @@ impl Layout {
         // Simulate the command. Content that isn't UTF-8 counts as empty, so it yields no key.
         let repaired = (self.repair)(std::str::from_utf8(content).unwrap_or_default());
         let pem_text = utf8(repaired.as_bytes());
-        let is_usable = match wanted {
-            KeyKind::Public => pem::read_public_key(&pem_text).is_ok(),
-            KeyKind::Private => pem::read_private_key(&pem_text).is_ok(),
-        };
-        if !is_usable {
+        if wanted.check(&pem_text).is_err() {
             return Problem::new(self.description);
         }
 

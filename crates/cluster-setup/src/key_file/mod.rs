@@ -9,12 +9,12 @@ use std::fmt;
 use std::path::Path;
 
 use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
-use kmu_hsm::crypto::diagnosis::{self, Cause};
+use kmu_hsm::crypto::diagnosis::Cause;
 use kmu_hsm::crypto::{Error, pem};
 
 use crate::text::utf8;
 use crate::typography;
-use conversion::{Conversion, KeyKind, Problem};
+use conversion::{Conversion, Input, KeyKind, Problem};
 
 /// The error for a file without a usable key.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -23,7 +23,8 @@ pub struct Unusable {
     pub error: Error,
     explanation: String,
     command: Option<String>,
-    refines_error: bool,
+    stable_message: String,
+    is_refined: bool,
 }
 
 impl Unusable {
@@ -33,11 +34,44 @@ impl Unusable {
         (&self.explanation, self.command.as_deref())
     }
 
-    /// Whether a PEM key was found, and the message says more about it than `error` does.
+    /// The message for `cloudhsm_mgmt_util`'s standard output, whose wording scripts may match.
     #[doc(hidden)]
     #[must_use]
-    pub fn refines_error(&self) -> bool {
-        self.refines_error
+    pub fn stable_message(&self) -> &str {
+        &self.stable_message
+    }
+
+    /// Whether the full message says more than [`Self::stable_message`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_refined(&self) -> bool {
+        self.is_refined
+    }
+
+    fn new(error: Error, explanation: String) -> Self {
+        let stable_message = explanation.clone();
+        Self { error, explanation, command: None, stable_message, is_refined: false }
+    }
+
+    /// Puts the `problem` with `file` into words, with its command if that would work.
+    fn from_problem(error: Error, problem: Problem, file: &Path, content: &[u8]) -> Self {
+        let is_refined = problem.stable_description.is_some();
+        let stable_description =
+            problem.stable_description.as_ref().unwrap_or(&problem.description);
+
+        // Point out characters such as typographic dashes, unless the file is binary.
+        let text = utf8(content);
+        let valid_text = std::str::from_utf8(&text).unwrap_or_default();
+        let mut explanation = typography::explain(&problem.description, valid_text);
+        let mut stable_message = typography::explain(stable_description, valid_text);
+
+        let command = problem.conversion.and_then(|conversion| conversion.command(file, content));
+        if let Some(command) = &command {
+            explanation += "; convert it with";
+            stable_message += "; this gets its key out: ";
+            stable_message += command;
+        }
+        Self { error, explanation, command, stable_message, is_refined }
     }
 }
 
@@ -52,7 +86,7 @@ impl fmt::Display for Unusable {
 
 impl From<Error> for Unusable {
     fn from(error: Error) -> Self {
-        Self { error, explanation: error.to_string(), command: None, refines_error: false }
+        Self::new(error, error.to_string())
     }
 }
 
@@ -82,34 +116,27 @@ fn explain(error: Error, file: &Path, content: &[u8], wanted: KeyKind) -> Unusab
         let limit = pem::MAX_LENGTH;
         let explanation =
             format!("it is longer than {limit} bytes: put the key in a file of its own");
-        return Unusable { explanation, ..error.into() };
+        return Unusable::new(error, explanation);
     }
 
     // Blame the key if the file has a well-formed one, and otherwise the file.
-    let problem_in_key = key_problem(error, &text, wanted);
-    let refines_error = problem_in_key.is_some();
-    let problem = problem_in_key.unwrap_or_else(|| file_problem(error, content, wanted));
-    let command = problem.conversion.and_then(|conversion| conversion.command(file, content));
-
-    // Point out characters such as typographic dashes, unless the file is binary.
-    let valid_text = std::str::from_utf8(&text).unwrap_or_default();
-    let mut explanation = typography::explain(&problem.description, valid_text);
-    if command.is_some() {
-        explanation += "; this gets its key out";
+    if let Some(problem) = key_problem(error, &text, wanted) {
+        let unusable = Unusable::from_problem(error, problem, file, content);
+        return Unusable { stable_message: error.to_string(), is_refined: true, ..unusable };
     }
-    Unusable { error, explanation, command, refines_error }
+    Unusable::from_problem(error, file_problem(error, content, wanted), file, content)
 }
 
 /// Explains why the well-formed PEM key in `text`, if there is one, was rejected with `error`.
 fn key_problem(error: Error, text: &[u8], wanted: KeyKind) -> Option<Problem> {
     if error == Error::ExplicitCurve {
-        return Some(Problem::solved_by(error, Conversion::name_curve(wanted)));
+        return Some(Problem::solved_by(
+            error,
+            Conversion::name_curve(wanted, Input::Text, wanted),
+        ));
     }
 
-    let cause = match wanted {
-        KeyKind::Public => diagnosis::of_public_pem(text)?,
-        KeyKind::Private => diagnosis::of_private_pem(text)?,
-    };
+    let cause = wanted.diagnose(text)?;
     match cause {
         Cause::NotDer => Some(Problem::solved_by(cause, Conversion::reencode(wanted))),
         _ => Some(Problem::new(cause)),

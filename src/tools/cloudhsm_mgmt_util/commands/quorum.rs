@@ -117,12 +117,13 @@ fn parse_quorum_key(
 ) -> Result<QuorumKey, String> {
     let key = match read_public_key(Path::new(file), text) {
         Ok(key) => key,
-        // Scripts may match the parser's message on standard output, so the cause is only a hint.
-        Err(unusable) if unusable.refines_error() => {
-            context.console.warn(&format!("{file}: {unusable}"));
-            return Err(format!("{file}: {}", unusable.error));
+        Err(unusable) => {
+            // Scripts may match standard output, so a more precise cause is only a hint.
+            if unusable.is_refined() {
+                context.console.warn(&format!("{file}: {unusable}"));
+            }
+            return Err(format!("{file}: {}", unusable.stable_message()));
         }
-        Err(unusable) => return Err(format!("{file}: {unusable}")),
     };
     QuorumKey::new(&key).map_err(|error| format!("{file}: {error}"))
 }

@@ -23,7 +23,9 @@ impl Structure {
         Outline::read(der).map(|outline| outline.structure)
     }
 
-    pub(super) fn pem_label(self) -> &'static str {
+    /// The label of a PEM block that holds this structure.
+    #[must_use]
+    pub fn pem_label(self) -> &'static str {
         match self {
             Self::Pkcs8 => "PRIVATE KEY",
             Self::EncryptedPkcs8 => "ENCRYPTED PRIVATE KEY",
