@@ -94,11 +94,18 @@ impl LoginSyntax {
 }
 
 /// Builds the banner: `first_line`, followed by where the cluster is stored and how to get help.
-pub fn greeting(opened: &Opened, first_line: &Hint, presentation: Presentation) -> String {
+/// `login_type` is the type of user that `first_line` is about.
+pub fn greeting(
+    opened: &Opened,
+    first_line: &Hint,
+    login_type: LoginType,
+    presentation: Presentation,
+) -> String {
     let storage = match &opened.location {
         Some(location) => format!("The cluster is stored in {location}."),
         None => String::from("The cluster is in memory until you exit."),
     };
-    let keys = if presentation.has_key_view { ", or \"keys\" to see your keys" } else { "" };
+    let can_list_keys = presentation.has_key_view && login_type.admits(UserType::CryptoUser);
+    let keys = if can_list_keys { ", or \"keys\" to see your keys" } else { "" };
     format!("{first_line:#}\n{storage}\nType \"help\" to list the commands{keys}.")
 }

@@ -15,6 +15,7 @@ use crate::shell::recorder::Header;
 use crate::shell::{self, Ended, Shell};
 use kmu_cluster_setup::{Error, Opened, Options, open};
 use kmu_hsm::settings::Node;
+use kmu_hsm::user::LoginType;
 use kmu_hsm::{Cluster, Session};
 
 pub struct Start {
@@ -62,7 +63,8 @@ impl Start {
             } else {
                 syntax.first_step(&opened)?
             };
-            presentation.warn(&greeting(&opened, &first_line, presentation));
+            let login_type = if self.login { LoginType::CryptoUser } else { syntax.login_type };
+            presentation.warn(&greeting(&opened, &first_line, login_type, presentation));
         }
 
         // The users' passwords are not needed any more.

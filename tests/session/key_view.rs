@@ -195,6 +195,13 @@ fn help_and_near_misses_lead_to_keys() {
 }
 
 #[test]
+fn greeting_that_suggests_an_officer_does_not_mention_keys() {
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_plain_terminal("xterm", &["cloudhsm_mgmt_util"]);
+    pty.expect("loginHSM CO admin").expect("to list the commands.");
+}
+
+#[test]
 fn greeting_tab_and_history_lead_to_keys() {
     let scratch = with_a_pair();
     for (arguments, prompt) in [KEY_MGMT_UTIL, MGMT_UTIL, CLI] {
