@@ -26,12 +26,29 @@ fn word_or_synonym_lists_the_commands_that_it_starts() {
         ("", "create", generators),
         ("", "remove", "deleteKey or delToken"),
         (MGMT_UTIL, "remove", "deleteUser"),
+        ("", "users", "listUsers"),
+        (MGMT_UTIL, "users", "listUsers"),
+        (CLI, "users", "user list"),
+        (CLI, "ls", "key list or user list"),
         (CLI, "share", "key share"),
         (CLI, "remove", "key delete or user delete"),
     ] {
         let expected = format!("unknown command {word:?}; did you mean {commands}?");
         assert_eq!(hint(&scratch, tool, word), expected);
         assert_eq!(hint(&scratch, tool, &format!("help {word}")), expected);
+    }
+}
+
+#[test]
+fn hint_for_whoami_says_who_is_logged_in() {
+    let scratch = Scratch::new();
+    for tool in ["", MGMT_UTIL, CLI] {
+        for (option, answer) in
+            [("", "you aren't logged in"), ("--login", "you are logged in as example_user")]
+        {
+            let hint = hint(&scratch, &format!("{option} {tool}"), "whoami");
+            assert_eq!(hint, format!("unknown command \"whoami\"; {answer}"));
+        }
     }
 }
 

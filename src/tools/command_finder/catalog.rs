@@ -61,9 +61,22 @@ impl ToolKind {
     /// `cloudhsm-cli`, the group doesn't count, so `share` finds `key share`.
     pub(super) fn commands_like(self, word: &str) -> Vec<String> {
         let mut names = self.commands();
-        names.retain(|name| starts_like(name.rsplit(' ').next().unwrap_or(name), word));
+        names.retain(|name| {
+            name == word || starts_like(name.rsplit(' ').next().unwrap_or(name), word)
+        });
         names.sort_by_key(|name| name.to_lowercase());
         names
+    }
+
+    /// Translates a Unix command into this tool's word for it. Any other `word` is unchanged.
+    pub(super) fn expand_alias(self, word: &str) -> &str {
+        match (self, word) {
+            // `key_mgmt_util` has its own hint for `ls`, which also covers files.
+            (Self::CloudhsmMgmtUtil | Self::CloudhsmCli, "ls") => "list",
+            (Self::CloudhsmCli, "users") => "user list",
+            (_, "users") => "listUsers",
+            _ => word,
+        }
     }
 
     pub(super) fn allows_crypto_user(self, command: &str) -> bool {

@@ -52,6 +52,10 @@ impl CommandFinder {
             return None;
         }
 
+        if name.eq_ignore_ascii_case("whoami") {
+            return Some(format!("unknown command {name:?}; {}", login_status(session)).into());
+        }
+
         let local_commands = self.local_commands_like(name, arguments);
         if !local_commands.is_empty() {
             let choices = enumerate(&local_commands, "or");
@@ -82,6 +86,7 @@ impl CommandFinder {
 
     /// Lists the commands at this prompt that `word` may stand for, given the `arguments` after it.
     fn local_commands_like(&self, word: &str, arguments: &[&str]) -> Vec<String> {
+        let word = self.tool.expand_alias(word);
         let is_list = word.eq_ignore_ascii_case("list");
         // With arguments, `key` is more likely the start of a `cloudhsm-cli` command.
         let resembles_keys =
@@ -139,6 +144,13 @@ impl CommandFinder {
         }
         words.extend(tool.arguments().iter().map(|word| (*word).to_owned()));
         Some(words.join(" "))
+    }
+}
+
+fn login_status(session: &Session) -> String {
+    match session.user() {
+        Some((_, name)) => format!("you are logged in as {name}"),
+        None => String::from("you aren't logged in"),
     }
 }
 
