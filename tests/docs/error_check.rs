@@ -103,6 +103,7 @@ fn script_stops_if_and_only_if_a_command_fails() {
         }
         for output in line.split(' ').filter(|word| word.starts_with('>')) {
             assert_stops(&scratch, &line.replace(output, "missing/file"), "");
+            assert_stops(&scratch, &line.replace(output, "'result written to/file'"), "");
             if cfg!(target_os = "linux") {
                 assert_stops(&scratch, &line.replace(output, "/dev/full"), "");
             }

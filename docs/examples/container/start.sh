@@ -47,7 +47,8 @@ PATH=$cloudhsm/bin:$PATH HSM_USER=application HSM_PASSWORD=$CU_PASSWORD
 hsm() {
     output=$(key_mgmt_util singlecmd loginHSM -u CU -s "$HSM_USER" -p "$HSM_PASSWORD" "$@") &&
         # Skip the login's success, and the lines that repeat labels and file names.
-        result=$(printf '%s\n' "$output" | sed '1,/^Command:/d; /[Ww]ritten to/d') &&
+        result=$(printf '%s\n' "$output" | sed -E '1,/^Command:/d; /^Written to:/d
+            /^[[:blank:]]*(Exported|Wrapped|PEM|Private|Object|signature|result) .*written to/d') &&
         echo "$result" | grep -Eq 'SUCCESS|file has (key|real)|FIPS state|CU has logged' &&
         ! echo "$result" | grep -Eiq ': 0x0*[1-9a-f]|error|failed|\[fail|couldn.t|not a valid' &&
         return
