@@ -132,10 +132,6 @@ impl Client {
             return Err(mutual_tls_error(certificate.as_ref(), policy, configure));
         }
 
-        let is_on_database_server =
-            opened.location.as_ref().is_some_and(|location| location.directory().is_none());
-        let max_connections =
-            if is_on_database_server { MAX_SHARED_CONNECTIONS } else { MAX_LOCAL_CONNECTIONS };
         let client = Self {
             cluster_id: config.options.cluster_id.clone(),
             rules: opened.clients,
@@ -152,7 +148,7 @@ impl Client {
             primary: Mutex::new(primary),
             connections: Mutex::default(),
             returned: Condvar::new(),
-            max_connections,
+            max_connections: max_connections(opened),
         };
         client.configure_session(&mut lock(&client.primary));
         Ok(client)
@@ -407,6 +403,13 @@ fn minimum_nodes(config: &ClusterConfig, emulated: Library) -> Result<usize, Err
         }
         _ => Ok(0),
     }
+}
+
+/// The size limit of the connection pool, which is lower for a database server.
+fn max_connections(opened: &Opened) -> usize {
+    let is_on_database_server =
+        opened.location.as_ref().is_some_and(|location| location.directory().is_none());
+    if is_on_database_server { MAX_SHARED_CONNECTIONS } else { MAX_LOCAL_CONNECTIONS }
 }
 
 /// Explains why the HSMs rejected the client, and how to configure a certificate.

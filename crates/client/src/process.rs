@@ -15,23 +15,25 @@ use crate::error::Error;
 /// `Error::Panicked`, and [`Logger::capture_panics`](crate::Logger::capture_panics) can log its
 /// location.
 pub fn call<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
-    static WATCHED: Once = Once::new();
-    WATCHED.call_once(|| {
-        // SAFETY: the handlers stay valid because the library is never unloaded. They only update
-        // counters and wait for other threads' calls to finish.
-        let status =
-            unsafe { libc::pthread_atfork(Some(before_fork), Some(in_parent), Some(in_child)) };
-        // `pthread_atfork` fails only if memory runs out. Carry on in that case, although `fork`
-        // then won't wait for other threads' calls to finish.
-        if status == 0 {
-            forks::watch();
-        }
-    });
+    static FORK_HANDLERS: Once = Once::new();
+    FORK_HANDLERS.call_once(register_fork_handlers);
 
     // While this guard lives, `fork` counts the call as running.
     let _work = Work::begin();
     // State stays usable after a panic, because the locks ignore poisoning.
     catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|_| Err(Error::Panicked.into()))
+}
+
+fn register_fork_handlers() {
+    // SAFETY: the handlers stay valid because the library is never unloaded. They only update
+    // counters and wait for other threads' calls to finish.
+    let status =
+        unsafe { libc::pthread_atfork(Some(before_fork), Some(in_parent), Some(in_child)) };
+    // `pthread_atfork` fails only if memory runs out. Carry on in that case, although `fork`
+    // then won't wait for other threads' calls to finish.
+    if status == 0 {
+        forks::watch();
+    }
 }
 
 extern "C" fn before_fork() {

@@ -77,16 +77,22 @@ impl Client {
             return any_rsa_pair(modulus_bits, exponent);
         }
 
-        // Some libraries leave the FIPS mode check to the HSM, so that programs get its return
-        // code.
-        let client_enforces_fips = self.fips_mode && !self.policy().hsm_rejects_short_rsa;
-        let rejects_short_keys = client_enforces_fips || !self.has_short_rsa;
-        if !kmu_hsm::rsa_modulus_allowed(rejects_short_keys, modulus_bits) {
+        if !kmu_hsm::rsa_modulus_allowed(self.rejects_short_rsa(), modulus_bits) {
             return Err(Error::invalid("an RSA modulus has 2048 to 4096 bits, in steps of 256"));
         }
 
         let exponent = public_exponent(exponent, MIN_EXPONENT)?;
         Ok(PairKind::Rsa { modulus_bits, exponent })
+    }
+
+    /// Whether the client rejects a short RSA modulus itself, before sending the request.
+    fn rejects_short_rsa(&self) -> bool {
+        if !self.has_short_rsa {
+            return true;
+        }
+        // Some libraries leave the FIPS mode check to the HSM, so that programs get its return
+        // code.
+        self.fips_mode && !self.policy().hsm_rejects_short_rsa
     }
 
     /// Checks that a public key can be imported.
@@ -151,10 +157,11 @@ impl Client {
             return Ok(&ED25519);
         }
 
-        let mut supported =
-            CURVES.iter().filter(|curve| !curve.is_binary() && curve.key_bits >= policy.min_curve);
-        if let Some(curve) = supported.find(|curve| curve_oid(curve) == oid) {
-            return Ok(curve);
+        for curve in &CURVES {
+            let is_supported = !curve.is_binary() && curve.key_bits >= policy.min_curve;
+            if is_supported && curve_oid(curve) == oid {
+                return Ok(curve);
+            }
         }
 
         Err(unsupported_curve_error(policy))
