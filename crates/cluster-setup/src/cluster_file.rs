@@ -203,17 +203,7 @@ fn parse_all(
 
     let mut settings =
         options.resolve(ProfileChoice { profile: file.profile, firmware: file.dialect });
-    if let Some(nodes) = file.node {
-        settings.nodes = parse_nodes(nodes)?;
-        // Default to the lowest ID. The list is sorted, and never empty.
-        settings.session_node = settings.nodes[0].id;
-    }
-    if let Some(node) = file.session_node {
-        if settings.nodes.iter().all(|known| known.id != node) {
-            return invalid(format!("session_node {node} is not a node of the cluster"));
-        }
-        settings.session_node = node;
-    }
+    apply_nodes(file.node, file.session_node, &mut settings)?;
     if let Some(users) = file.user {
         settings.users = parse_users(users, directory)?;
     }
@@ -234,6 +224,27 @@ fn parse_all(
         ..Clients::default()
     };
     Ok((Description { settings, hsm_type: file.hsm_type, clients }, extras))
+}
+
+/// Applies the file's `[[node]]` tables and its `session_node`, where present.
+fn apply_nodes(
+    entries: Option<Vec<NodeEntry>>,
+    session_node: Option<NodeId>,
+    settings: &mut Settings,
+) -> Result<(), Error> {
+    if let Some(entries) = entries {
+        settings.nodes = parse_nodes(entries)?;
+        // Default to the lowest ID. The list is sorted, and never empty.
+        settings.session_node = settings.nodes[0].id;
+    }
+
+    if let Some(id) = session_node {
+        if !settings.nodes.iter().any(|node| node.id == id) {
+            return invalid(format!("session_node {id} is not a node of the cluster"));
+        }
+        settings.session_node = id;
+    }
+    Ok(())
 }
 
 /// Locates a TOML error in `text`, without quoting a value.

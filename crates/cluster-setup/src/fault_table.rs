@@ -32,19 +32,24 @@ pub fn read(table: &Table, find_command: FindCommand) -> Result<Fault, String> {
             ("node" | "code" | "delay" | "times", Value::Integer(number)) => {
                 words += &format!(" {key} {number}");
             }
-            // The key is known, so its value is invalid.
-            (key, _) if KEYS.contains(&key) => {
-                return Err(format!("unexpected {key} = {value}"));
-            }
-            // Leave the value out of the error: it could be a user's password that was put under
-            // `[[fault]]` by mistake.
-            _ => return Err(format!("unexpected {key}")),
+            _ => return Err(explain_invalid_entry(key, value)),
         }
     }
 
     let target = target.ok_or("`on` is missing")?;
     let fault = fault_words::parse_fault(target, &words, find_command)?;
     Ok(Fault { user, ..fault })
+}
+
+/// The error for an unknown key, or for a known key with an invalid value.
+fn explain_invalid_entry(key: &str, value: &Value) -> String {
+    if KEYS.contains(&key) {
+        format!("unexpected {key} = {value}")
+    } else {
+        // Leave the value out of the error: it could be a user's password that was put under
+        // `[[fault]]` by mistake.
+        format!("unexpected {key}")
+    }
 }
 
 #[cfg(test)]

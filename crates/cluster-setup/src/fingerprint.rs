@@ -63,11 +63,8 @@ fn stamp(metadata: &Metadata) -> Option<Stamp> {
     let nanoseconds = metadata.ctime_nsec().try_into().ok()?;
     let changed = Duration::new(seconds, nanoseconds);
 
-    // Estimate the file system's timestamp granularity. A timestamp in whole seconds suggests that
-    // it could be as coarse as two seconds.
-    let granularity = Duration::from_millis(if nanoseconds == 0 { 2000 } else { 100 });
     let now = SystemTime::UNIX_EPOCH.elapsed().ok()?;
-    if now <= changed + granularity {
+    if now <= changed + granularity_of(changed) {
         return None;
     }
 
@@ -78,6 +75,12 @@ fn stamp(metadata: &Metadata) -> Option<Stamp> {
         modified: metadata.modified().ok()?,
         changed,
     })
+}
+
+/// Estimates the file system's timestamp granularity. A timestamp in whole seconds suggests that
+/// it could be as coarse as two seconds.
+fn granularity_of(timestamp: Duration) -> Duration {
+    if timestamp.subsec_nanos() == 0 { Duration::from_secs(2) } else { Duration::from_millis(100) }
 }
 
 #[cfg(test)]

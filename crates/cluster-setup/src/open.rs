@@ -68,14 +68,7 @@ pub fn open(options: Options) -> Result<Opened, Error> {
         if options.ephemeral { None } else { Some(options.location().map_err(Error::Invalid)?) };
     let store = open_store(location.as_ref(), &options)?;
 
-    if options.seed.is_some() {
-        (options.warn)(&SEED_WARNING);
-    }
-    if let Some(location) = &location
-        && store.is_new()
-    {
-        warn_of_risks(location, &published_users(&settings), options.warn);
-    }
+    warn_of_unsafe_setup(&store, location.as_ref(), &settings, &options);
     warn_of_ineffective(&store, location.as_ref(), &settings, &options, source.extras.has_users)?;
 
     let cluster = start_cluster(store, &settings, &options)?;
@@ -88,6 +81,23 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     cluster.watch(Box::new(move || source.changed()));
     // Client options in the cluster file take precedence over the caller's.
     Ok(Opened { cluster, settings, location, clients: clients.or(options.clients) })
+}
+
+/// Warns about a seed, and about the passwords and the location of a new cluster.
+fn warn_of_unsafe_setup(
+    store: &Store,
+    location: Option<&Location>,
+    settings: &Settings,
+    options: &Options,
+) {
+    if options.seed.is_some() {
+        (options.warn)(&SEED_WARNING);
+    }
+    if let Some(location) = location
+        && store.is_new()
+    {
+        warn_of_risks(location, &published_users(settings), options.warn);
+    }
 }
 
 /// Warns about misspelled `KMU_*` variables, once per process.

@@ -130,14 +130,15 @@ impl<R: Read> Utf8<R> {
     /// Decodes the next UTF-16 character, if any, into `ready`.
     fn read_character(&mut self, byte_order: ByteOrder) -> io::Result<()> {
         let Some(first) = self.read_unit(byte_order)? else { return Ok(()) };
-        let second =
-            if HIGH_SURROGATES.contains(&first) { self.read_unit(byte_order)? } else { None };
-
-        let character = match second {
-            Some(second) => char::decode_utf16([first, second]).next(),
-            None => char::decode_utf16([first]).next(),
+        let decoded = if HIGH_SURROGATES.contains(&first)
+            && let Some(second) = self.read_unit(byte_order)?
+        {
+            char::decode_utf16([first, second]).next()
+        } else {
+            char::decode_utf16([first]).next()
         };
-        match character {
+
+        match decoded {
             Some(Ok(character)) => {
                 self.ready.extend_from_slice(character.encode_utf8(&mut [0; 4]).as_bytes());
             }
@@ -276,18 +277,21 @@ pub(crate) fn line_number(text: &[u8], offset: usize) -> usize {
 /// Removes the quoted value from a deserialization error, because it may be a password.
 pub(crate) fn without_string(error: &str) -> String {
     let Some((before, quoted)) = error.split_once("string \"") else { return error.to_owned() };
+    format!("{before}string{}", after_closing_quote(quoted))
+}
 
-    // Skip to the closing quote, past any escaped characters.
-    let mut rest = quoted.chars();
-    while let Some(character) = rest.next() {
+/// The text that follows the first unescaped double quote, or nothing if there is none.
+fn after_closing_quote(text: &str) -> &str {
+    let mut characters = text.chars();
+    while let Some(character) = characters.next() {
         if character == '"' {
             break;
         }
         if character == '\\' {
-            rest.next();
+            let _escaped = characters.next();
         }
     }
-    format!("{before}string{}", rest.as_str())
+    characters.as_str()
 }
 
 #[cfg(test)]

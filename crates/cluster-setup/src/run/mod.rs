@@ -66,7 +66,7 @@ struct State {
     /// The time of the latest request.
     last_request: Milliseconds,
     requests: u64,
-    /// How often the faults have been triggered, by [`fault_keys`].
+    /// How often the faults have been triggered, by [`fault_key`].
     counts: BTreeMap<String, u32>,
     /// The requests that have triggered a fault with the target `request N`.
     numbered: Vec<u64>,
@@ -198,15 +198,10 @@ impl Run {
     /// Locks the state. The run can't end while the lock is held.
     pub(crate) fn lock(&self) -> io::Result<Lock> {
         let file = self.directory.open(&self.state_file())?;
-        while let Err(error) = file.lock() {
-            if error.kind() != io::ErrorKind::Interrupted {
-                return Err(error);
-            }
-        }
-
-        let lock = Lock(file);
+        let lock = Lock::acquire(file)?;
         // The run may have ended, and deleted the file, while we waited.
-        if lock.0.metadata()?.nlink() == 0 { Err(self.directory.ended()) } else { Ok(lock) }
+        let is_deleted = lock.0.metadata()?.nlink() == 0;
+        if is_deleted { Err(self.directory.ended()) } else { Ok(lock) }
     }
 
     fn state_file(&self) -> PathBuf {
@@ -222,6 +217,16 @@ impl Run {
 pub(crate) struct Lock(File);
 
 impl Lock {
+    /// Waits for an exclusive lock on `file`, and retries if a signal interrupts the wait.
+    fn acquire(file: File) -> io::Result<Self> {
+        while let Err(error) = file.lock() {
+            if error.kind() != io::ErrorKind::Interrupted {
+                return Err(error);
+            }
+        }
+        Ok(Self(file))
+    }
+
     fn read(&self) -> io::Result<State> {
         let mut text = Vec::new();
         (&self.0).read_to_end(&mut text)?;
@@ -255,8 +260,8 @@ impl State {
             None => number,
         };
 
-        for (index, key) in fault_keys(faults).enumerate() {
-            let fault = &faults[index];
+        for (index, fault) in faults.iter().enumerate() {
+            let key = fault_key(fault, &faults[..index]);
             let count = self.counts.get(&key).copied().unwrap_or(0);
             let is_used_up = fault.times.is_some_and(|times| count >= times);
             if !applies_to(fault, request, effective_number) || is_used_up {
@@ -265,7 +270,8 @@ impl State {
 
             self.counts.insert(key, count.saturating_add(1));
             // List the requests that `request N` faults hit, but only the first of an outage.
-            if number == effective_number && targets_number(fault, number) {
+            let continues_outage = number > effective_number;
+            if !continues_outage && targets_number(fault, number) {
                 self.numbered.push(number);
             }
             return Some(index);
@@ -289,21 +295,25 @@ fn targets_number(fault: &Fault, number: u64) -> bool {
     matches!(fault.target, Target::Command(name) if name == format!("{NUMBERED}{number}"))
 }
 
-/// Identifies each fault across processes, by its settings and the number of equal faults before
-/// it. Positions wouldn't do, because a script can edit the faults file.
+/// The [`fault_key`] of each fault.
 fn fault_keys(faults: &[Fault]) -> impl Iterator<Item = String> {
-    faults.iter().enumerate().map(|(index, fault)| {
-        let copies = faults[..index].iter().filter(|earlier| *earlier == fault).count();
-        let Fault { target, node, user, times, code, delay, down, stop } = fault;
-        let target = match *target {
-            Target::Any => json!(null),
-            Target::Operation(operation) => json!(operation as u8),
-            Target::Command(name) => json!(name),
-        };
-        let code = code.map(|code| code.0);
-        let stop = stop.map(|stop| stop as u8);
-        json!([target, node, user, times, code, delay, down, stop, copies]).to_string()
-    })
+    faults.iter().enumerate().map(|(index, fault)| fault_key(fault, &faults[..index]))
+}
+
+/// Identifies a fault across processes, by its settings and the number of equal faults before
+/// it. Positions wouldn't do, because a script can edit the faults file.
+fn fault_key(fault: &Fault, earlier_faults: &[Fault]) -> String {
+    let copies = earlier_faults.iter().filter(|earlier| *earlier == fault).count();
+
+    let Fault { target, node, user, times, code, delay, down, stop } = fault;
+    let target = match *target {
+        Target::Any => json!(null),
+        Target::Operation(operation) => json!(operation as u8),
+        Target::Command(name) => json!(name),
+    };
+    let code = code.map(|code| code.0);
+    let stop = stop.map(|stop| stop as u8);
+    json!([target, node, user, times, code, delay, down, stop, copies]).to_string()
 }
 
 /// A process's part in a run.
