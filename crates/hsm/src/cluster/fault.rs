@@ -152,13 +152,7 @@ impl Fault {
     ///
     /// The code defaults to `DAEMON_UNREACHABLE`, or to `INVALID_SESSION` if the session is lost.
     pub(crate) fn refusal(&self, session_node: NodeId) -> Option<(ReturnCode, Stop)> {
-        let refuses = match self.node {
-            None => self.code.is_some() || self.down || self.stop.is_some(),
-            // A fault on one node fails the whole request only if it makes the session's own node
-            // return an error.
-            Some(node) => self.code.is_some() && node == session_node,
-        };
-        if !refuses {
+        if !self.fails_whole_request(session_node) {
             return None;
         }
 
@@ -168,6 +162,14 @@ impl Fault {
             None => ReturnCode::DAEMON_UNREACHABLE,
         };
         Some((code, self.stop.unwrap_or(Stop::Before)))
+    }
+
+    fn fails_whole_request(&self, session_node: NodeId) -> bool {
+        match self.node {
+            None => self.code.is_some() || self.down || self.stop.is_some(),
+            // A fault on one node counts only if it makes the session's own node return an error.
+            Some(node) => self.code.is_some() && node == session_node,
+        }
     }
 }
 

@@ -320,10 +320,9 @@ impl LiveState {
 
         let Snapshot { settings, timelines } = Arc::make_mut(&mut self.snapshot);
         for (node, timeline) in settings.nodes.iter_mut().zip(timelines) {
-            if let Some(new_node) =
-                new_settings.nodes.iter().find(|new_node| new_node.id == node.id)
-                && new_node != node
-            {
+            let new_node = new_settings.nodes.iter().find(|candidate| candidate.id == node.id);
+            let Some(new_node) = new_node else { continue };
+            if new_node != node {
                 timeline.apply(new_node, now);
                 *node = new_node.clone();
             }

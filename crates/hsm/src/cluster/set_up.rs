@@ -11,7 +11,7 @@ use crate::cluster::{StartError, hsm_type};
 use crate::crypto::password::Cost;
 use crate::crypto::random::{self, Random};
 use crate::crypto::seal::{KEY_LENGTH, SealingKey};
-use crate::store::{Store, UserRow};
+use crate::store::{Change, Store, UserRow};
 use crate::types::{HsmType, UserId, UserType};
 
 /// Initializes the cluster's database if it is new. Returns this process's random number generator,
@@ -121,6 +121,24 @@ fn write_initial_state(
         return Ok(false);
     }
 
+    write_initial_settings(&change, settings, seeded)?;
+    for row in &rows {
+        change.put_user(row)?;
+    }
+    users::update_mac(&change, &cluster_key)?;
+    HandleAllocator::new(&settings.first_handles).save(&change, &MacKey::new(&cluster_key))?;
+
+    change.commit()?;
+    state.mark_set_up();
+    Ok(true)
+}
+
+/// Records how the cluster was created, and its HSM type.
+fn write_initial_settings(
+    change: &Change<'_>,
+    settings: &Settings,
+    seeded: bool,
+) -> Result<(), StartError> {
     if seeded {
         change.set_setting(SEEDED_RUNS, "1")?;
     }
@@ -131,17 +149,8 @@ fn write_initial_state(
     }
     // A new cluster has no keys, so there is nothing to migrate.
     change.mark_public_keys_migrated()?;
-    hsm_type::write(&change, HsmType::Hsm2m)?;
-
-    for row in &rows {
-        change.put_user(row)?;
-    }
-    users::update_mac(&change, &cluster_key)?;
-    HandleAllocator::new(&settings.first_handles).save(&change, &MacKey::new(&cluster_key))?;
-
-    change.commit()?;
-    state.mark_set_up();
-    Ok(true)
+    hsm_type::write(change, HsmType::Hsm2m)?;
+    Ok(())
 }
 
 /// Builds the database row for an initial user, with their key slot and any quorum key.

@@ -93,17 +93,29 @@ pub fn put_on(
             Some(latest) => latest.clone(),
             None => deleted(new_version),
         };
-        for other_node in cluster_nodes {
-            let has_own_row = rows.iter().any(|row| row.node == Some(other_node));
-            if other_node != node && !has_own_row {
-                change.put_user(&UserRow { node: Some(other_node), ..previous.clone() })?;
-            }
-        }
+        let other_nodes = cluster_nodes.filter(|other| *other != node);
+        keep_version_on(change, other_nodes, &previous, &rows)?;
         change.put_user(&UserRow { node: None, ..new_version.clone() })?;
     }
 
     // Without a row of its own, this node uses the latest version.
     change.delete_user_row(new_version.id, Some(node))
+}
+
+/// Stores `version` for each of `nodes` that has no row of its own among the user's `rows`.
+fn keep_version_on(
+    change: &Change<'_>,
+    nodes: impl Iterator<Item = NodeId>,
+    version: &UserRow,
+    rows: &[UserRow],
+) -> Result<(), store::Error> {
+    for node in nodes {
+        let has_own_row = rows.iter().any(|row| row.node == Some(node));
+        if !has_own_row {
+            change.put_user(&UserRow { node: Some(node), ..version.clone() })?;
+        }
+    }
+    Ok(())
 }
 
 /// Returns true if the change to a user in `new` has already been stored for another node.
@@ -282,25 +294,29 @@ pub fn check_before_update(change: &Change<'_>, cluster_key: &SealingKey) -> Out
 fn users_content(users: &[UserRow]) -> Vec<u8> {
     let mut content = b"kmu users 1".to_vec();
     for user in users {
-        let cost = [user.memory.to_be_bytes(), user.passes.to_be_bytes()].concat();
-        let slot = slot_context(user.id, &user.name, user.user_type);
-        let quorum_key = user.quorum_key.clone().unwrap_or_default();
-        for part in [&slot, &cost, &user.salt, &user.sealed, &quorum_key] {
-            content.extend_from_slice(&(part.len() as u64).to_be_bytes());
-            content.extend_from_slice(part);
-        }
-
-        // Add `n` (node) and `s` (second factor) only if those fields are set, so that a row
-        // without them serializes as in database format 1. This is unambiguous, because the next
-        // row starts with a zero byte, the top byte of a length.
-        if let Some(node) = user.node {
-            content.extend_from_slice(&[b'n', node]);
-        }
-        if user.second_factor {
-            content.push(b's');
-        }
+        serialize_user(user, &mut content);
     }
     content
+}
+
+fn serialize_user(user: &UserRow, content: &mut Vec<u8>) {
+    let cost = [user.memory.to_be_bytes(), user.passes.to_be_bytes()].concat();
+    let slot = slot_context(user.id, &user.name, user.user_type);
+    let quorum_key = user.quorum_key.clone().unwrap_or_default();
+    for part in [&slot, &cost, &user.salt, &user.sealed, &quorum_key] {
+        content.extend_from_slice(&(part.len() as u64).to_be_bytes());
+        content.extend_from_slice(part);
+    }
+
+    // Add `n` (node) and `s` (second factor) only if those fields are set, so that a row
+    // without them serializes as in database format 1. This is unambiguous, because the next
+    // row starts with a zero byte, the top byte of a length.
+    if let Some(node) = user.node {
+        content.extend_from_slice(&[b'n', node]);
+    }
+    if user.second_factor {
+        content.push(b's');
+    }
 }
 
 /// Whether a row belongs to the user with this name and type.

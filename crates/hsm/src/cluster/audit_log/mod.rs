@@ -177,13 +177,8 @@ impl Reader {
             return;
         }
 
-        // Events in the same millisecond are spaced one microsecond apart.
         let row_millis = self.keep_in_order(logged_millis);
-        let first_micros = if row_millis == self.last_row_millis {
-            self.last_event_micros + 1
-        } else {
-            row_millis * 1000
-        };
+        let first_micros = self.next_event_micros(row_millis);
 
         for (time, LogEntry { node, step }) in (first_micros..).zip(entries(event)) {
             let stream = match node {
@@ -201,6 +196,15 @@ impl Reader {
             self.last_row_millis = row_millis;
             self.last_event_micros = time;
             emit(LogEvent { stream, sequence, time, message });
+        }
+    }
+
+    /// The time of a row's first event. Events in the same millisecond are one microsecond apart.
+    fn next_event_micros(&self, row_millis: u64) -> u64 {
+        if row_millis == self.last_row_millis {
+            self.last_event_micros + 1
+        } else {
+            row_millis * 1000
         }
     }
 
