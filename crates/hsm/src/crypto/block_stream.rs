@@ -119,23 +119,28 @@ impl BlockStream {
         }
 
         match self.direction {
-            Direction::Encrypt => {
-                let data_length = last_block.len();
-                last_block.resize(self.block_size, 0);
-                Pkcs7::raw_pad(&mut last_block, data_length);
-                (self.process)(&mut last_block);
-            }
-            Direction::Decrypt => {
-                // `update` held back the block that contains the padding.
-                if last_block.len() != self.block_size {
-                    return Err(Error::PlaintextLength);
-                }
-                (self.process)(&mut last_block);
-                let data_length = Pkcs7::raw_unpad(&last_block).map_err(|_| Error::Unwrap)?.len();
-                last_block.truncate(data_length);
-            }
+            Direction::Encrypt => self.pad_and_encrypt(&mut last_block),
+            Direction::Decrypt => self.decrypt_and_unpad(&mut last_block)?,
         }
         Ok(last_block)
+    }
+
+    fn decrypt_and_unpad(&mut self, last_block: &mut Vec<u8>) -> Result<(), Error> {
+        // `update` held back the block that contains the padding.
+        if last_block.len() != self.block_size {
+            return Err(Error::PlaintextLength);
+        }
+        (self.process)(last_block.as_mut_slice());
+        let data_length = Pkcs7::raw_unpad(last_block).map_err(|_| Error::Unwrap)?.len();
+        last_block.truncate(data_length);
+        Ok(())
+    }
+
+    fn pad_and_encrypt(&mut self, last_block: &mut Vec<u8>) {
+        let data_length = last_block.len();
+        last_block.resize(self.block_size, 0);
+        Pkcs7::raw_pad(last_block, data_length);
+        (self.process)(last_block.as_mut_slice());
     }
 }
 

@@ -107,21 +107,30 @@ fn counter_kdf(
     let mut counter = 0;
     while bytes.len() < length {
         counter += 1;
-        let mut message = Vec::new();
-        for part in input {
-            match part {
-                CounterInput::Counter(width) => message.extend(encode_field(counter, *width)?),
-                CounterInput::Bytes(data) => message.extend_from_slice(data),
-                CounterInput::Length(width) => message.extend(encode_field(bit_length, *width)?),
-            }
-        }
-
+        let message = counter_message(input, counter, bit_length)?;
         let block = Zeroizing::new(function.code(key, &message)?);
         bytes.extend_from_slice(&block);
     }
 
     bytes.truncate(length);
     Ok(bytes)
+}
+
+/// Builds the message whose MAC is block number `counter` of the KDF's output.
+fn counter_message(
+    input: &[CounterInput],
+    counter: usize,
+    bit_length: usize,
+) -> Result<Vec<u8>, Error> {
+    let mut message = Vec::new();
+    for part in input {
+        match part {
+            CounterInput::Counter(width) => message.extend(encode_field(counter, *width)?),
+            CounterInput::Bytes(data) => message.extend_from_slice(data),
+            CounterInput::Length(width) => message.extend(encode_field(bit_length, *width)?),
+        }
+    }
+    Ok(message)
 }
 
 /// Encodes `value` as a big-endian integer of `width` bytes.

@@ -64,19 +64,30 @@ impl GcmStream {
             return Ok(Zeroizing::default());
         }
 
-        // GCM encrypts by XORing with a keystream, which encrypting zeros reveals.
         if self.keystream.len() < end {
-            // The keystream is regenerated from the start, so grow it in powers of two to keep the
-            // total work linear in the message length.
-            let zeros = vec![0; end.next_power_of_two()];
-            self.keystream = convert(&self.scheme, key, Direction::Encrypt, &zeros, random)?;
-            // The output ends with a GCM tag, which isn't part of the keystream. Cut it off,
-            // because revealing two tags for the same IV would allow forgeries.
-            self.keystream.truncate(zeros.len());
+            self.grow_keystream(key, end, random)?;
         }
 
         let encrypted = part.iter().zip(&self.keystream[start..]).map(|(byte, mask)| byte ^ mask);
         Ok(Zeroizing::new(encrypted.collect()))
+    }
+
+    /// Computes at least `length` bytes of the keystream. GCM encrypts by XORing with it, so
+    /// encrypting zeros reveals it.
+    fn grow_keystream(
+        &mut self,
+        key: WrappingKey<'_>,
+        length: usize,
+        random: &mut dyn CryptoRng,
+    ) -> Result<(), Error> {
+        // The keystream is regenerated from the start, so grow it in powers of two to keep the
+        // total work linear in the message length.
+        let zeros = vec![0; length.next_power_of_two()];
+        self.keystream = convert(&self.scheme, key, Direction::Encrypt, &zeros, random)?;
+        // The output ends with a GCM tag, which isn't part of the keystream. Cut it off,
+        // because revealing two tags for the same IV would allow forgeries.
+        self.keystream.truncate(zeros.len());
+        Ok(())
     }
 
     /// Processes the last part, and returns the remaining output.

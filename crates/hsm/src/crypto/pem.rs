@@ -168,15 +168,20 @@ fn from_traditional_dsa(bytes: &[u8]) -> Result<PrivateKey, Error> {
         return Err(Error::InvalidKey);
     }
 
-    // Repackage the numbers as PKCS#8, whose parser validates them and computes the public key.
-    let parameters_der = numbers::write(&[&p, &q, &g])?;
-    let parameters = Any::from_der(&parameters_der).map_err(|_| Error::Encoding)?;
-    let algorithm = AlgorithmIdentifier { oid: DSA, parameters: Some((&parameters).into()) };
-    let x_der = numbers::write_one(&x)?;
-    let private_key = OctetStringRef::new(&x_der).map_err(|_| Error::Encoding)?;
-    let key = PrivateKey::from_info(&PrivateKeyInfoRef::new(algorithm, private_key))?;
+    let key = from_dsa_numbers(&p, &q, &g, &x)?;
 
     // A DSA key's SubjectPublicKeyInfo ends with y.
     let y_der = numbers::write_one(&y)?;
     if key.public.der.ends_with(&y_der) { Ok(key) } else { Err(Error::Mismatch) }
+}
+
+/// Repackages the numbers as PKCS#8, whose parser validates them and computes the public key.
+fn from_dsa_numbers(p: &[u8], q: &[u8], g: &[u8], x: &[u8]) -> Result<PrivateKey, Error> {
+    let parameters_der = numbers::write(&[p, q, g])?;
+    let parameters = Any::from_der(&parameters_der).map_err(|_| Error::Encoding)?;
+    let algorithm = AlgorithmIdentifier { oid: DSA, parameters: Some((&parameters).into()) };
+
+    let x_der = numbers::write_one(x)?;
+    let private_key = OctetStringRef::new(&x_der).map_err(|_| Error::Encoding)?;
+    PrivateKey::from_info(&PrivateKeyInfoRef::new(algorithm, private_key))
 }

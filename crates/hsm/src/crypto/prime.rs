@@ -163,16 +163,19 @@ fn sign_prehash<C: PrimeOrder>(
             continue;
         }
 
-        // Both (r, s) and (r, -s) are valid signatures. On secp256k1, the curve that sets
-        // `NORMALIZE_S`, kmu picks the higher or lower s at random instead of always the lower.
+        // Only secp256k1 sets `NORMALIZE_S`.
         if C::NORMALIZE_S {
-            let wants_high_s = random.next_u32() & 1 == 1;
-            if bool::from(s.is_high()) != wants_high_s {
-                s = -s;
-            }
+            s = choose_high_or_low::<C>(s, random);
         }
         return Ok((r.to_repr().to_vec(), s.to_repr().to_vec()));
     }
+}
+
+/// Both (r, s) and (r, -s) are valid signatures. Picks the higher or lower s at random, instead of
+/// always the lower.
+fn choose_high_or_low<C: PrimeOrder>(s: Scalar<C>, random: &mut dyn CryptoRng) -> Scalar<C> {
+    let wants_high = random.next_u32() & 1 == 1;
+    if bool::from(s.is_high()) == wants_high { s } else { -s }
 }
 
 /// Keeps the leftmost bytes of a hash or coordinate, up to the field length, and reduces them

@@ -89,6 +89,17 @@ pub fn from_pkcs1(private_key: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
     let [_version, modulus, ..] = &fields;
     check_modulus(modulus)?;
     let key = PrivateKey::from_pkcs1_der(private_key).map_err(|_| Error::InvalidKey)?;
+    check_primes_and_fields(&key, &fields)?;
+
+    let document = key.to_pkcs8_der().map_err(|_| Error::Encoding)?;
+    Ok(Zeroizing::new(document.as_bytes().to_vec()))
+}
+
+/// Checks that the factors of `key` are prime, and that the `fields` it was parsed from agree.
+fn check_primes_and_fields(
+    key: &PrivateKey,
+    fields: &[numbers::Number; PKCS1_FIELDS],
+) -> Result<(), Error> {
     if !key.primes().iter().all(|prime| is_prime(Flavor::Any, prime.as_ref())) {
         return Err(Error::InvalidKey);
     }
@@ -97,12 +108,10 @@ pub fn from_pkcs1(private_key: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
     let encoded = key.to_pkcs1_der().map_err(|_| Error::Encoding)?;
     let computed_fields =
         numbers::read::<PKCS1_FIELDS>(encoded.as_bytes()).map_err(|_| Error::InvalidKey)?;
-    if computed_fields != fields {
+    if computed_fields != *fields {
         return Err(Error::InvalidKey);
     }
-
-    let document = key.to_pkcs8_der().map_err(|_| Error::Encoding)?;
-    Ok(Zeroizing::new(document.as_bytes().to_vec()))
+    Ok(())
 }
 
 /// Builds a PKCS#8 key from its big-endian components, recovering the primes if they are missing.

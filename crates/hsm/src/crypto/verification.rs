@@ -72,23 +72,24 @@ impl Engine {
         // An EC key stores its public point in `modulus`.
         let point = &key.modulus;
 
-        if scheme == HashScheme::Ed25519ph {
-            if !curve.is_edwards() {
-                return Err(Error::InvalidKey);
+        match scheme {
+            HashScheme::Ed25519ph if curve.is_edwards() => {
+                Ok(ed25519::verify_hash(point, hash, signature))
             }
-            return Ok(ed25519::verify_hash(point, hash, signature));
+            HashScheme::Ecdsa if !curve.is_edwards() => {
+                Ok(self.verify_raw_ecdsa(curve, point, hash, signature))
+            }
+            _ => Err(Error::InvalidKey),
         }
+    }
 
-        // The remaining scheme is ECDSA, whose signature is r followed by s.
-        if curve.is_edwards() {
-            return Err(Error::InvalidKey);
-        }
-
+    /// Verifies an ECDSA signature that consists of r followed by s.
+    fn verify_raw_ecdsa(self, curve: &Curve, point: &[u8], hash: &[u8], signature: &[u8]) -> bool {
         if signature.len() != 2 * curve.scalar_length() {
-            return Ok(false);
+            return false;
         }
         let (r, s) = signature.split_at(curve.scalar_length());
-        Ok(curve.verify(self, point, hash, r, s))
+        curve.verify(self, point, hash, r, s)
     }
 
     /// Verifies an RSA signature. If AWS-LC doesn't accept it, the portable implementation checks
@@ -136,22 +137,24 @@ fn verify_pss<D: Digest + FixedOutputReset>(
 /// Whether a signature, decrypted with the key, has the padding of RFC 8017 section 9.2: `00 01`,
 /// at least eight `ff` bytes, `00`, and any digest.
 fn has_signature_padding(key: &rsa::PublicKey, signature: &[u8]) -> bool {
-    let Ok(number) = BoxedUint::from_be_slice(signature, key.n_bits_precision()) else {
-        return false;
-    };
-    if number >= *key.n().as_ref() {
-        return false;
-    }
-
-    // `rsa_encrypt` is the raw public key operation, which also reverses signing.
-    let Ok(decrypted) = rsa::hazmat::rsa_encrypt(key, &number) else { return false };
-    let bytes = decrypted.to_be_bytes();
-    // The integer is padded to whole limbs, so it may be longer than the modulus.
-    let message = &bytes[bytes.len().saturating_sub(key.size())..];
-
+    let Some(message) = recover_message(key, signature) else { return false };
     let Some(rest) = message.strip_prefix(&[0x00, 0x01]) else { return false };
     let padding_length = rest.iter().take_while(|byte| **byte == 0xff).count();
     padding_length >= 8 && rest.get(padding_length) == Some(&0x00)
+}
+
+/// Recovers the padded message from a signature. Returns `None` if the signature is out of range.
+fn recover_message(key: &rsa::PublicKey, signature: &[u8]) -> Option<Vec<u8>> {
+    let number = BoxedUint::from_be_slice(signature, key.n_bits_precision()).ok()?;
+    if number >= *key.n().as_ref() {
+        return None;
+    }
+
+    // `rsa_encrypt` is the raw public key operation, which also reverses signing.
+    let bytes = rsa::hazmat::rsa_encrypt(key, &number).ok()?.to_be_bytes();
+    // The integer is padded to whole limbs, so it may be longer than the modulus.
+    let excess_length = bytes.len().saturating_sub(key.size());
+    Some(bytes[excess_length..].to_vec())
 }
 
 /// Parses r and s from an Ecdsa-Sig-Value (RFC 3279 section 2.2.3). Neither may be longer than the

@@ -38,13 +38,11 @@ impl<'a> Value<'a> {
         }
 
         // Long form: the byte's low bits count the base-256 digits of the length, which follow.
-        let (digits, body) = body.split_at_checked((length_byte - LONG_FORM).into())?;
-        let mut length: usize = 0;
-        for digit in digits {
-            length = length.checked_mul(256)? + usize::from(*digit);
-        }
+        let digit_count = usize::from(length_byte - LONG_FORM);
+        let (digits, after_digits) = body.split_at_checked(digit_count)?;
+        let length = decode_length(digits)?;
+        let (content, rest) = after_digits.split_at_checked(length)?;
 
-        let (content, rest) = body.split_at_checked(length)?;
         // The encoding is longer than necessary if the short form would do, or a zero leads it.
         let has_shortest_length = length >= usize::from(LONG_FORM) && !digits.starts_with(&[0]);
         Some(Self { tag, content, rest, has_shortest_length })
@@ -76,4 +74,13 @@ impl<'a> Value<'a> {
         }
         self.has_shortest_length
     }
+}
+
+/// Decodes a big-endian length. Returns `None` if it overflows.
+fn decode_length(digits: &[u8]) -> Option<usize> {
+    let mut length: usize = 0;
+    for digit in digits {
+        length = length.checked_mul(256)? + usize::from(*digit);
+    }
+    Some(length)
 }

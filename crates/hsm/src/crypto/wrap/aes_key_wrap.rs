@@ -55,13 +55,7 @@ pub(super) fn wrap_pkcs5(
     iv: Option<&[u8]>,
     plaintext: &[u8],
 ) -> Result<Vec<u8>, Error> {
-    let tail_length = plaintext.len() % PADDED_BLOCK;
-    let last_block_start = plaintext.len() - tail_length;
-    let mut padded = Zeroizing::new(vec![0u8; last_block_start + PADDED_BLOCK]);
-    padded[..plaintext.len()].copy_from_slice(plaintext);
-    // `raw_pad` requires the offset to be less than the block size, which always holds here.
-    Pkcs7::raw_pad(&mut padded[last_block_start..], tail_length);
-
+    let padded = add_pkcs5_padding(plaintext);
     if padded.len() > PADDED_BLOCK {
         return wrap(key, iv, &padded);
     }
@@ -71,6 +65,16 @@ pub(super) fn wrap_pkcs5(
     with_aes!(key, cipher => semiblock::wrap_one(&cipher, iv, &padded))
 }
 
+fn add_pkcs5_padding(plaintext: &[u8]) -> Zeroizing<Vec<u8>> {
+    let tail_length = plaintext.len() % PADDED_BLOCK;
+    let last_block_start = plaintext.len() - tail_length;
+    let mut padded = Zeroizing::new(vec![0u8; last_block_start + PADDED_BLOCK]);
+    padded[..plaintext.len()].copy_from_slice(plaintext);
+    // `raw_pad` requires the offset to be less than the block size, which always holds here.
+    Pkcs7::raw_pad(&mut padded[last_block_start..], tail_length);
+    padded
+}
+
 /// Unwraps a blob from [`wrap_pkcs5`]. Bad padding and a failed integrity check give the same
 /// error.
 pub(super) fn unwrap_pkcs5(
@@ -78,7 +82,7 @@ pub(super) fn unwrap_pkcs5(
     iv: Option<&[u8]>,
     blob: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let mut padded = if blob.len() > 2 * PADDED_BLOCK {
+    let padded = if blob.len() > 2 * PADDED_BLOCK {
         unwrap(key, iv, blob)?
     } else {
         // The blob holds only the IV and a single block, which is a special case.
@@ -86,6 +90,10 @@ pub(super) fn unwrap_pkcs5(
         with_aes!(key, cipher => semiblock::unwrap_one(&cipher, iv, blob))?
     };
 
+    remove_pkcs5_padding(padded)
+}
+
+fn remove_pkcs5_padding(mut padded: Zeroizing<Vec<u8>>) -> Result<Zeroizing<Vec<u8>>, Error> {
     // The unwrapped data is at least one block long, so this can't underflow.
     let last_block_start = padded.len() - PADDED_BLOCK;
     let tail_length =
