@@ -49,18 +49,9 @@ pub fn decode(content: &[u8]) -> Option<OpenKey> {
 /// Builds the associated data for a key's encrypted material from the other columns in its row.
 pub fn seal_context(key: &Key) -> Vec<u8> {
     let shared_with: Vec<u8> = key.shared_with.iter().flat_map(|user| user.to_be_bytes()).collect();
-    let fixed_size_fields = [
-        &key.handle.0.to_be_bytes()[..],
-        &[key.class.number(), key.key_type.number(), key.m_value, u8::from(key.token)],
-        &key.owner.to_be_bytes(),
-        &key.booleans.to_bits().to_be_bytes(),
-        &key.value_length.to_be_bytes(),
-        &key.check_value,
-        &key.modulus_bits.to_be_bytes(),
-        &key.created.to_be_bytes(),
-    ];
+    let fixed_size_fields = encode_fixed_size_fields(key);
     let parts = [
-        &fixed_size_fields.concat(),
+        fixed_size_fields.as_slice(),
         key.label.as_str().as_bytes(),
         key.id.as_bytes(),
         &shared_with,
@@ -74,6 +65,20 @@ pub fn seal_context(key: &Key) -> Vec<u8> {
         context.extend_from_slice(part);
     }
     context
+}
+
+fn encode_fixed_size_fields(key: &Key) -> Vec<u8> {
+    let fields = [
+        &key.handle.0.to_be_bytes()[..],
+        &[key.class.number(), key.key_type.number(), key.m_value, u8::from(key.token)],
+        &key.owner.to_be_bytes(),
+        &key.booleans.to_bits().to_be_bytes(),
+        &key.value_length.to_be_bytes(),
+        &key.check_value,
+        &key.modulus_bits.to_be_bytes(),
+        &key.created.to_be_bytes(),
+    ];
+    fields.concat()
 }
 
 /// Reads length-prefixed fields. Each method consumes one, and returns `None` if it is malformed.
