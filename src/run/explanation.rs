@@ -25,6 +25,16 @@ const FACTORY: &str = "The run's cluster is already activated. To rehearse an ac
 /// Shows the last failed call and its reasons, if there is one.
 pub fn last_failure(calls: &Calls) -> Option<String> {
     let call = calls.failures.last()?;
+    Some(format!(
+        "last failed call ({}):\n  {}\nreason: {}",
+        call.client,
+        escape_controls(&call.text),
+        failure_reason(call)
+    ))
+}
+
+/// Why a call failed, or how to find out.
+fn failure_reason(call: &Call) -> String {
     let mut reasons = Vec::new();
     match call.result {
         Some(CallResult::Code(code)) => {
@@ -39,20 +49,15 @@ pub fn last_failure(calls: &Calls) -> Option<String> {
             reasons.push(line);
         }
     }
-    if reasons.is_empty() && call.arguments.contains(&Argument::Secret) {
-        reasons.push(String::from(
-            "withheld, because it may quote a password; run the command by hand",
-        ));
-    } else if reasons.is_empty() {
-        reasons.push(format!("{}; run it by hand to see why", call.result_text()));
+    if !reasons.is_empty() {
+        return reasons.join("\n");
     }
 
-    Some(format!(
-        "last failed call ({}):\n  {}\nreason: {}",
-        call.client,
-        escape_controls(&call.text),
-        reasons.join("\n")
-    ))
+    if call.arguments.contains(&Argument::Secret) {
+        String::from("withheld, because it may quote a password; run the command by hand")
+    } else {
+        format!("{}; run it by hand to see why", call.result_text())
+    }
 }
 
 /// How to give the program the cluster that it seems to expect. It started with the cluster `before`.

@@ -28,6 +28,13 @@ pub fn read_calls(events: Vec<(Thread, Event)>, directory: &Path) -> Calls {
     }
 
     let mut calls = Calls { overlapped: reader.has_overlap(), has_client, ..reader.calls };
+    collect_failures(&mut calls);
+    calls.list.retain(Call::is_listed);
+    calls
+}
+
+/// Lists the failed calls, and notes whether the program made progress after the last one.
+fn collect_failures(calls: &mut Calls) {
     for call in &calls.list {
         if call.has_failed() && !call.is_probe() {
             calls.failures.push(call.clone());
@@ -36,8 +43,6 @@ pub fn read_calls(events: Vec<(Thread, Event)>, directory: &Path) -> Calls {
             calls.ends_with_failure = false;
         }
     }
-    calls.list.retain(Call::is_listed);
-    calls
 }
 
 struct Reader<'a> {

@@ -82,12 +82,8 @@ impl Report {
         if calls.was_unreachable {
             notes.push(UNREACHABLE.to_owned());
         }
-        if !testbed.inspector.is_unlocked() && !keys.is_empty() {
-            notes.push(format!("some attributes are shown as ?, because {LOCKED}"));
-        }
-        if !testbed.inspector.is_unlocked() && items.marked().any(|(_, item)| item.is_unreadable())
-        {
-            notes.push(format!("some records are unreadable, because {LOCKED}"));
+        if !testbed.inspector.is_unlocked() {
+            notes.extend(locked_cluster_notes(&keys, &items));
         }
         Ok(Self { calls, keys, users, items, warnings, notes, status })
     }
@@ -117,20 +113,27 @@ impl Report {
     }
 
     fn change_lines(&self) -> Vec<String> {
-        let mut lines = Vec::new();
-        if !self.keys.is_empty() {
-            let rows = self.keys.marked().map(|(_, row)| row.clone()).collect();
-            let table = KeyTable::of_rows(Layout::Full, rows).to_text();
-            let mut table_lines = table.lines();
-            let header = table_lines.next().unwrap_or_default();
-            lines.push(format!("    {header}"));
-            for ((mark, _), line) in self.keys.marked().zip(table_lines) {
-                lines.push(format!("  {mark} {line}"));
-            }
-        }
-
+        let mut lines = self.key_change_lines();
         lines.extend(self.users.marked().map(|(mark, user)| format!("  {mark} {user}")));
         lines.extend(self.items.marked().map(|(mark, item)| format!("  {mark} {item}")));
+        lines
+    }
+
+    /// The table of removed and added keys, with a mark before each row.
+    fn key_change_lines(&self) -> Vec<String> {
+        if self.keys.is_empty() {
+            return Vec::new();
+        }
+
+        let rows = self.keys.marked().map(|(_, row)| row.clone()).collect();
+        let table = KeyTable::of_rows(Layout::Full, rows).to_text();
+        let mut table_lines = table.lines();
+        let header = table_lines.next().unwrap_or_default();
+
+        let mut lines = vec![format!("    {header}")];
+        for ((mark, _), line) in self.keys.marked().zip(table_lines) {
+            lines.push(format!("  {mark} {line}"));
+        }
         lines
     }
 
@@ -154,6 +157,18 @@ impl Report {
         }
         report
     }
+}
+
+/// Says which changes can't be shown in full while the cluster is locked.
+fn locked_cluster_notes(keys: &Changes<Row>, items: &Changes<Item>) -> Vec<String> {
+    let mut notes = Vec::new();
+    if !keys.is_empty() {
+        notes.push(format!("some attributes are shown as ?, because {LOCKED}"));
+    }
+    if items.marked().any(|(_, item)| item.is_unreadable()) {
+        notes.push(format!("some records are unreadable, because {LOCKED}"));
+    }
+    notes
 }
 
 /// Whether `text` is a report that kmu wrote, in either format.

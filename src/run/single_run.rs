@@ -44,12 +44,12 @@ pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<S
         None => Status::Exited(run.status.number()),
     };
 
-    let is_denied = options.deny_warnings && !run.report.warnings.is_empty();
-    if options.report.is_none() && options.expect.is_none() {
+    let fails_on_warnings = options.deny_warnings && !run.report.warnings.is_empty();
+    let shows_report = options.report.is_none() && options.expect.is_none();
+    if shows_report {
         run.print();
-    } else if is_denied {
+    } else if fails_on_warnings {
         // The report isn't shown, so say why the run fails.
-
         for warning in &run.report.warnings {
             warn(warning);
         }
@@ -63,7 +63,7 @@ pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<S
     if run.is_interrupted && run.status == Status::Killed(SIGINT) {
         // kmu dies of Ctrl-C too, so that a shell loop around it stops.
         Ok(run.status)
-    } else if is_denied && status == Status::SUCCESS {
+    } else if fails_on_warnings && status == Status::SUCCESS {
         Ok(Status::Exited(1))
     } else {
         Ok(status)

@@ -251,17 +251,23 @@ fn variables(scenario: &Scenario) -> Result<Variables, Error> {
         variables.insert(environment::PKCS11.into(), library);
     }
 
-    for (name, file) in
-        [(environment::CLUSTER, &session.cluster), (environment::FAULTS, &session.faults)]
-    {
-        let Some(file) = file else { continue };
-        if !file.metadata().map_err(Error::in_file(file))?.is_file() {
-            return Err(Error::Invalid(format!(
-                "{} must be a regular file, because each of the program's processes reads it",
-                file.display()
-            )));
-        }
-        variables.insert(name.into(), path::absolute(file).map_err(Error::in_file(file))?.into());
+    if let Some(file) = &session.cluster {
+        variables.insert(environment::CLUSTER.into(), shared_file_path(file)?.into());
+    }
+    if let Some(file) = &session.faults {
+        variables.insert(environment::FAULTS.into(), shared_file_path(file)?.into());
     }
     Ok(variables)
+}
+
+/// Checks that `file` can be read more than once, and returns its absolute path.
+fn shared_file_path(file: &Path) -> Result<PathBuf, Error> {
+    let metadata = file.metadata().map_err(Error::in_file(file))?;
+    if !metadata.is_file() {
+        return Err(Error::Invalid(format!(
+            "{} must be a regular file, because each of the program's processes reads it",
+            file.display()
+        )));
+    }
+    path::absolute(file).map_err(Error::in_file(file))
 }

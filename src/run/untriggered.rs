@@ -13,13 +13,7 @@ pub fn warnings(scenario: &Scenario, progress: &Progress) -> Vec<String> {
         Err(reason) => return vec![reason],
     };
 
-    let mut lines = scenario.session.fault.clone();
-    if let Some(file) = &scenario.session.faults
-        && let Ok(text) = read_text(file)
-    {
-        lines.extend(text.lines().map(|line| line.trim().to_owned()));
-    }
-
+    let lines = fault_lines(scenario);
     let unused = progress.untriggered(&settings.faults);
     let (line_indexes, in_cluster_file) =
         untriggered(&lines, unused, &settings.nodes, progress.elapsed());
@@ -32,4 +26,15 @@ pub fn warnings(scenario: &Scenario, progress: &Progress) -> Vec<String> {
         warnings.push(format!("the cluster file's {fault} was never triggered"));
     }
     warnings
+}
+
+/// The values of `--fault`, followed by the lines of the `--faults` file.
+fn fault_lines(scenario: &Scenario) -> Vec<String> {
+    let mut lines = scenario.session.fault.clone();
+    if let Some(file) = &scenario.session.faults
+        && let Ok(text) = read_text(file)
+    {
+        lines.extend(text.lines().map(|line| line.trim().to_owned()));
+    }
+    lines
 }

@@ -65,9 +65,13 @@ fn sufficient_varying(
 
     // Drop each kind that makes no difference, unless the user asked for it.
     for candidate in Varying::value_variants() {
-        let others: Vec<_> = needed.iter().copied().filter(|kind| kind != candidate).collect();
-        if !comparison.varying.contains(candidate) && agree_with(&others) {
-            needed = others;
+        if comparison.varying.contains(candidate) {
+            continue;
+        }
+        let without_candidate: Vec<_> =
+            needed.iter().copied().filter(|kind| kind != candidate).collect();
+        if agree_with(&without_candidate) {
+            needed = without_candidate;
         }
     }
     Some(needed)

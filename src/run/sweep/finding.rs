@@ -160,29 +160,38 @@ impl Finding<'_> {
     /// What to do about a finding, unless its failed command makes that clear.
     /// `hsm_count` is the number of HSMs that are normally up.
     pub fn advice(&self, hsm_count: usize) -> Option<String> {
-        let advice = match (self.result.trial, self.damage.first()) {
-            (Trial::Handles, _) => {
-                "read each handle from the output, or find the key by class and label"
-            }
-            (Trial::Padding, _) => "strip the padding; kmu run shows how",
-            (Trial::NodeDown(_), _) if self.verdict == TrialVerdict::FalseSuccess => &format!(
+        match self.result.trial {
+            Trial::Handles => Some(String::from(
+                "read each handle from the output, or find the key by class and label",
+            )),
+            Trial::Padding => Some(String::from("strip the padding; kmu run shows how")),
+            Trial::NodeDown(_) if self.verdict == TrialVerdict::FalseSuccess => Some(format!(
                 "stop unless all HSMs respond: \
                  [ \"$(cloudhsm-cli cluster hsm-info | grep -c serial-number)\" -eq {hsm_count} ]"
-            ),
-            _ if self.verdict == TrialVerdict::BlockedRerun => {
+            )),
+            _ => self.outcome_advice().map(str::to_owned),
+        }
+    }
+
+    /// Advice that depends on what went wrong, and not on the kind of trial.
+    fn outcome_advice(&self) -> Option<&'static str> {
+        if self.verdict == TrialVerdict::BlockedRerun {
+            return Some(
                 "look for a stale lock or a deleted input; if the refusal is deliberate, --check \
-                 accepts it"
-            }
-            (_, Some(Damage::Deleted(_))) => {
+                 accepts it",
+            );
+        }
+
+        match self.damage.first()? {
+            Damage::Deleted(_) => Some(
                 "delete keys last, and only if all else worked; if the steps are independent, use \
-                 --check"
+                 --check",
+            ),
+            Damage::MissingFile(_) | Damage::FewerFiles(_) => {
+                Some("if a file is optional, judge the runs with --check instead")
             }
-            (_, Some(Damage::MissingFile(_) | Damage::FewerFiles(_))) => {
-                "if a file is optional, judge the runs with --check instead"
-            }
-            _ => return None,
-        };
-        Some(advice.to_owned())
+            _ => None,
+        }
     }
 
     pub fn details(&self) -> Vec<String> {

@@ -261,14 +261,7 @@ impl Sweep<'_> {
         if let Some((number, _)) = trial.fault()
             && !run.progress.has_triggered_request(number)
         {
-            return match trial {
-                Trial::Request(..) => Err(Error::Invalid(format!(
-                    "the fault \"{trial}\" was never triggered; the program must make the same \
-                     requests in every run, and no fault in the cluster file may match them first"
-                ))),
-                // Outages and second runs may depend on timing, which is no reason to stop.
-                _ => Ok(TrialResult::new(trial, Judgment::NotRepeatable, &run, None)),
-            };
+            return untriggered_result(trial, &run);
         }
 
         // If the program reports a failed request, an operator would run it again.
@@ -333,6 +326,19 @@ impl Sweep<'_> {
         self.is_parallel.fetch_or(run.calls.overlapped, Ordering::Relaxed);
         Ok(run)
     }
+}
+
+/// The result of a trial whose fault was never triggered.
+fn untriggered_result(trial: Trial, run: &Observation) -> Result<TrialResult, Error> {
+    if matches!(trial, Trial::Request(..)) {
+        return Err(Error::Invalid(format!(
+            "the fault \"{trial}\" was never triggered; the program must make the same \
+             requests in every run, and no fault in the cluster file may match them first"
+        )));
+    }
+
+    // Outages and second runs may depend on timing, which is no reason to stop.
+    Ok(TrialResult::new(trial, Judgment::NotRepeatable, run, None))
 }
 
 /// Whether the remaining trials are skipped after this one.

@@ -145,6 +145,11 @@ fn advice(
         return vec![format!("The program runs in a new directory, so add --copy {path}")];
     }
 
+    possible_fixes(run, options, testbed)
+}
+
+/// What to try if the program's calls don't point to a single cause.
+fn possible_fixes(run: &Observation, options: &SweepOptions, testbed: &Testbed) -> Vec<String> {
     let mut advice = Vec::new();
     // If the last call worked, the program failed for a reason that kmu can't see.
     let ended_with_failure = run.calls.ends_with_failure;

@@ -82,10 +82,7 @@ impl SweepOptions {
             words.push(option("--check", check));
         }
         if !self.varying.is_empty() {
-            let values: Vec<_> =
-                self.varying.iter().filter_map(Varying::to_possible_value).collect();
-            let names: Vec<_> = values.iter().map(PossibleValue::get_name).collect();
-            words.push(option("--varying", names.join(",")));
+            words.push(option("--varying", comma_separated(&self.varying)));
         }
         if self.timeout != DEFAULT_TIMEOUT {
             words.push(option("--timeout", self.timeout.to_string()));
@@ -104,6 +101,12 @@ impl SweepOptions {
         words.extend(self.program.iter().map(|word| quoted(&word.to_string_lossy())));
         words.join(" ")
     }
+}
+
+fn comma_separated(kinds: &[Varying]) -> String {
+    let values: Vec<_> = kinds.iter().filter_map(Varying::to_possible_value).collect();
+    let names: Vec<_> = values.iter().map(PossibleValue::get_name).collect();
+    names.join(",")
 }
 
 /// An option and its value, quoted for the shell.

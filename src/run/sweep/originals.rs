@@ -42,15 +42,7 @@ impl Originals {
 
     /// Watches those of `paths` that lead to a regular file, and aren't watched yet.
     pub fn watch_in_memory(&mut self, paths: &[PathBuf]) {
-        let mut files = Vec::new();
-        for path in paths {
-            if let Ok(target) = path.canonicalize()
-                && let Ok(metadata) = target.metadata()
-                && metadata.is_file()
-            {
-                files.push((target, metadata));
-            }
-        }
+        let mut files = regular_files(paths);
         // Keys are small, so start with the smallest files.
         files.sort_by_key(|(_, metadata)| metadata.len());
 
@@ -105,6 +97,20 @@ impl Originals {
         }
         errors
     }
+}
+
+/// The canonical path and metadata of each regular file that one of `paths` leads to.
+fn regular_files(paths: &[PathBuf]) -> Vec<(PathBuf, Metadata)> {
+    let mut files = Vec::new();
+    for path in paths {
+        if let Ok(target) = path.canonicalize()
+            && let Ok(metadata) = target.metadata()
+            && metadata.is_file()
+        {
+            files.push((target, metadata));
+        }
+    }
+    files
 }
 
 impl Earlier {

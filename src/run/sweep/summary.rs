@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::finding::{Finding, TrialResult};
-use super::judge::Judgment;
+use super::judge::{Judgment, TrialVerdict};
 use super::options::SweepOptions;
 use super::trial::Trial;
 use crate::run::calls::{Calls, PARALLEL};
@@ -90,10 +90,12 @@ impl Summary<'_> {
     fn finding_lines(&self, groups: &[Group<'_>]) -> Vec<String> {
         let mut lines = Vec::new();
         let mut brief_lines = Vec::new();
-        for (index, group) in groups.iter().enumerate() {
-            let earlier =
-                groups[..index].iter().filter(|other| other[0].verdict == group[0].verdict);
-            if earlier.count() < FULL_GROUPS {
+        let mut shown_verdicts: Vec<TrialVerdict> = Vec::new();
+        for group in groups {
+            let verdict = example(group).verdict;
+            let times_shown = shown_verdicts.iter().filter(|shown| **shown == verdict).count();
+            if times_shown < FULL_GROUPS {
+                shown_verdicts.push(verdict);
                 lines.extend(self.group_lines(group));
             } else {
                 brief_lines.push(example(group).brief());
@@ -145,13 +147,14 @@ impl Summary<'_> {
         let mut commands = Vec::new();
         for finding in group {
             let Some(failed) = &finding.result.failed else { continue };
-            let command = if self.options.varying.is_empty() || finding.result.trial.is_second_run()
-            {
-                &failed.command
-            } else {
-                // Each trial has other names in its commands, so use those of the normal run.
-                self.normal.sender(failed.request.number).map_or(&failed.command, |call| &call.text)
-            };
+            // With `--varying`, each trial has other names in its commands, so use the normal run's.
+            let prefers_normal_run =
+                !self.options.varying.is_empty() && !finding.result.trial.is_second_run();
+            let mut command = &failed.command;
+            if prefers_normal_run && let Some(call) = self.normal.sender(failed.request.number) {
+                command = &call.text;
+            }
+
             if !commands.contains(&command) {
                 commands.push(command);
             }

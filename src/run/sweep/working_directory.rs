@@ -88,7 +88,8 @@ impl<'a> Template<'a> {
             *word = path::absolute(&*word)?.into();
         }
 
-        for word in words.iter_mut().take(2) {
+        let program_and_script = words.iter_mut().take(2);
+        for word in program_and_script {
             if let Some(place) = self.place_in_copied_directory(Path::new(word)) {
                 *word = directory.join(place).into();
             }
@@ -115,8 +116,10 @@ impl<'a> Template<'a> {
     pub fn watch_originals(&self, program: &[OsString], current: &Path) -> io::Result<Originals> {
         let mut watched = Originals::default();
         let mut uncopied = Vec::new();
-        for (place, entry) in self.entries.iter().filter(|(place, _)| originals::is_watched(place))
-        {
+        for (place, entry) in &self.entries {
+            if !originals::is_watched(place) {
+                continue;
+            }
             if entry.metadata.is_file() {
                 watched.watch_copied(&entry.source, self.directory.join(place));
             } else if entry.metadata.is_symlink() {
@@ -191,13 +194,18 @@ impl<'a> Template<'a> {
             }
         }
 
-        for source in
-            WalkDir::new(&root).into_iter().filter_entry(|entry| entry.path() != temporary)
-        {
+        self.add_tree(&root, &top, temporary)
+    }
+
+    /// Plans to copy the tree at `root` to the place `top`, except for the `excluded` directory.
+    fn add_tree(&mut self, root: &Path, top: &Path, excluded: &Path) -> Result<(), Error> {
+        let root_depth = root.components().count();
+        let walk = WalkDir::new(root).into_iter().filter_entry(|entry| entry.path() != excluded);
+        for source in walk {
             self.signals.check()?;
             let source = source.map_err(walk_error)?;
-            let below = source.path().components().skip(root.components().count());
-            let place = top.components().chain(below).collect();
+            let below_root = source.path().components().skip(root_depth);
+            let place = top.components().chain(below_root).collect();
             let metadata = source.metadata().map_err(walk_error)?;
             self.insert(place, Entry { source: source.into_path(), metadata });
         }
@@ -219,10 +227,14 @@ impl<'a> Template<'a> {
 
         let kind = entry.metadata.file_type();
         let is_taken = self.is_taken(&place);
+        if kind.is_symlink() && is_taken {
+            return;
+        }
         if kind.is_file() && is_taken {
+            // A file that replaces a directory also replaces everything in it.
             self.entries.retain(|other, _| !other.starts_with(&place));
         }
-        if kind.is_file() || kind.is_dir() || (kind.is_symlink() && !is_taken) {
+        if kind.is_file() || kind.is_dir() || kind.is_symlink() {
             self.entries.insert(place, entry);
         }
     }
@@ -332,11 +344,8 @@ pub fn nonempty_files(directory: &Path) -> Result<BTreeSet<PathBuf>, Error> {
     let walk = WalkDir::new(directory).follow_root_links(false).min_depth(1).into_iter();
     let mut files = BTreeSet::new();
     for entry in walk.filter_entry(|entry| entry.file_name() != ".git") {
-        let (metadata, entry) = match entry.and_then(|entry| Ok((entry.metadata()?, entry))) {
-            Ok(readable) => readable,
-            Err(error) if is_gone_or_locked(&error) => continue,
-            Err(error) => return Err(walk_error(error)),
-        };
+        let Some(entry) = if_accessible(entry)? else { continue };
+        let Some(metadata) = if_accessible(entry.metadata())? else { continue };
         if metadata.is_dir() || metadata.len() == 0 {
             continue;
         }
@@ -345,6 +354,15 @@ pub fn nonempty_files(directory: &Path) -> Result<BTreeSet<PathBuf>, Error> {
         }
     }
     Ok(files)
+}
+
+/// Returns `None` instead of an error for a file that is gone or locked.
+fn if_accessible<T>(result: walkdir::Result<T>) -> Result<Option<T>, Error> {
+    match result {
+        Ok(value) => Ok(Some(value)),
+        Err(error) if is_gone_or_locked(&error) => Ok(None),
+        Err(error) => Err(walk_error(error)),
+    }
 }
 
 /// Whether the program has deleted a file, or made its directory unreadable.
