@@ -241,11 +241,7 @@ fn completions_from(
 /// Returns the candidates' longest common prefix, or `None` if that is no longer than the typed
 /// word. A quoted prefix gets no closing quote, so that the user can keep typing.
 fn common_start(raw_word: &str, candidates: &[Candidate]) -> Option<String> {
-    let mut common = candidates.first()?.value.clone();
-    while !candidates.iter().all(|candidate| candidate.value.starts_with(&common)) {
-        common.pop();
-    }
-
+    let common = longest_common_prefix(candidates)?;
     let LastWord { text: word, open_quote, .. } = words::last_word(raw_word);
     if common.len() <= word.len() {
         return None;
@@ -262,6 +258,14 @@ fn common_start(raw_word: &str, candidates: &[Candidate]) -> Option<String> {
     } else {
         Some(format!("'{common}"))
     }
+}
+
+fn longest_common_prefix(candidates: &[Candidate]) -> Option<String> {
+    let mut common = candidates.first()?.value.clone();
+    while !candidates.iter().all(|candidate| candidate.value.starts_with(&common)) {
+        common.pop();
+    }
+    Some(common)
 }
 
 /// Prevents Tab from turning one number into another, such as `6` into `60`. In that case, the

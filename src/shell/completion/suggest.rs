@@ -7,18 +7,18 @@ use super::choice::normalized;
 /// that starts with `word`, if `word` has at least three characters.
 pub fn nearest<'c>(word: &str, candidates: impl Iterator<Item = &'c str>) -> Option<&'c str> {
     let lower = word.to_lowercase();
+    let length = word.chars().count();
     let mut candidates: Vec<_> = candidates.collect();
-    let distances = candidates
-        .iter()
-        .map(|name| (*name, strsim::damerau_levenshtein(&lower, &name.to_lowercase())));
-    let (nearest, distance) = distances.min_by_key(|(_, distance)| *distance)?;
-    if distance <= word.chars().count() / 3 {
+
+    let distance_to = |name: &str| strsim::damerau_levenshtein(&lower, &name.to_lowercase());
+    let nearest = candidates.iter().copied().min_by_key(|name| distance_to(name))?;
+    if distance_to(nearest) <= length / 3 {
         return Some(nearest);
     }
 
     candidates.retain(|candidate| candidate.to_lowercase().starts_with(&lower));
     match candidates[..] {
-        [only] if word.chars().count() > 2 => Some(only),
+        [only] if length >= 3 => Some(only),
         _ => None,
     }
 }

@@ -296,6 +296,19 @@ impl ShellConsole {
         }
     }
 
+    /// Shows `question`, and reads the password from somewhere other than the session's input.
+    fn ask_password_out_of_band(&mut self, question: &str) -> io::Result<Line> {
+        if let Some(memory) = self.memory.clone() {
+            // A replay supplies the password.
+            self.print(question);
+            return memory.password().ok_or_else(|| io::ErrorKind::NotFound.into());
+        }
+
+        // The session isn't interactive, so ask at the controlling terminal.
+        self.record_output(question);
+        password::ask(question, self.presentation, &self.interrupts).map(Line::Text)
+    }
+
     fn password_of(&self, line: io::Result<Line>) -> Result<Word, NoAnswer> {
         let password = self.answer_of(line)?;
         if let Some(remark) = password_remark("the password", &password) {
@@ -387,19 +400,13 @@ impl Console for ShellConsole {
         self.begin_wait();
         self.note_password_prompt();
 
-        // Only a terminal session prints the question here. The other cases do so below.
         let prompt = if self.is_terminal() { self.print_question(question) } else { "" };
         let shows_length = self.presentation.shows_password_length();
-        let answer = if let LineSource::Terminal(terminal) = &mut self.source {
-            terminal.ask_password(prompt, shows_length, &self.interrupts)
-        } else if let Some(memory) = self.memory.clone() {
-            // A replay supplies the password.
-            self.print(question);
-            memory.password().ok_or_else(|| io::ErrorKind::NotFound.into())
-        } else {
-            // The session isn't interactive, so ask at the controlling terminal.
-            self.record_output(question);
-            password::ask(question, self.presentation, &self.interrupts).map(Line::Text)
+        let answer = match &mut self.source {
+            LineSource::Terminal(terminal) => {
+                terminal.ask_password(prompt, shows_length, &self.interrupts)
+            }
+            LineSource::Typed(_) | LineSource::Piped(_) => self.ask_password_out_of_band(question),
         };
         self.password_of(answer)
     }

@@ -116,14 +116,10 @@ pub fn echoed(
         return line.to_owned();
     }
 
-    let mut word_secrecy = classify(&words);
-    if word_secrecy.is_none()
-        && let Some(corrected_words) = corrected(&words, nearest)
-    {
-        word_secrecy = classify(&corrected_words);
-    }
-    // A line that resembles no command may itself be a password.
-    let Some(word_secrecy) = word_secrecy else { return MASK.to_owned() };
+    let Some(word_secrecy) = classify_leniently(&words, nearest, classify) else {
+        // A line that resembles no command may itself be a password.
+        return MASK.to_owned();
+    };
 
     if words.iter().zip(&word_secrecy).all(|(word, kind)| is_safe_to_show(word, *kind)) {
         return line.to_owned();
@@ -134,6 +130,19 @@ pub fn echoed(
         Secrecy::Secret | Secrecy::Suspect => MASK.to_owned(),
     });
     shown.collect::<Vec<_>>().join(" ")
+}
+
+/// Classifies `words` as typed or, if the command is unknown, as the nearest command.
+fn classify_leniently(
+    words: &[Word],
+    nearest: impl Fn(&str) -> Option<&'static str>,
+    classify: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
+) -> Option<Vec<Secrecy>> {
+    if let Some(word_secrecy) = classify(words) {
+        return Some(word_secrecy);
+    }
+    let corrected_words = corrected(words, nearest)?;
+    classify(&corrected_words)
 }
 
 fn is_safe_to_show(word: &str, secrecy: Secrecy) -> bool {

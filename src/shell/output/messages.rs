@@ -112,18 +112,22 @@ fn mask_parameter(url: &str) -> String {
         // `masked` holds the text before this `password=`. A parameter's name follows `?` or `&`.
         let is_parameter = masked.trim_end_matches("ssl").ends_with(['?', '&']);
         masked += "password=";
-        if !is_parameter {
+        if is_parameter {
+            masked += "***";
+            masked += skip_parameter_value(after_name);
+        } else {
             masked += after_name;
-            continue;
         }
-
-        let value = after_name.split(['&', ' ', '\n']).next().unwrap_or_default();
-        // Keep the punctuation that a message puts after a URL.
-        let password = value.trim_end_matches([':', ';', '"', '\'']);
-        masked += "***";
-        masked += &after_name[password.len()..];
     }
     masked
+}
+
+/// Returns what follows the URL parameter value at the start of `text`.
+fn skip_parameter_value(text: &str) -> &str {
+    let word = text.split(['&', ' ', '\n']).next().unwrap_or_default();
+    // Keep the punctuation that a message puts after a URL.
+    let value = word.trim_end_matches([':', ';', '"', '\'']);
+    &text[value.len()..]
 }
 
 /// Prints clap's help or usage error, and exits with its status.

@@ -78,7 +78,6 @@ pub fn fit(text: &str, width: usize) -> String {
 /// Wraps a line to `width`. In a table row, the continuation lines align with the last column.
 fn fit_line(line: &str, width: usize) -> String {
     const COLUMN_GAP: &str = "  ";
-    const HANGING_INDENT: usize = 2;
 
     let expanded = line.replace('\t', "        ");
     if expanded.width() <= width {
@@ -97,6 +96,13 @@ fn fit_line(line: &str, width: usize) -> String {
     }
 
     // The last column would be too narrow, so wrap the row as a paragraph.
+    fill_as_paragraph(content, margin, width)
+}
+
+/// Wraps `content` with single spaces and a hanging indent, reducing a `margin` that is too wide.
+fn fill_as_paragraph(content: &str, margin: usize, width: usize) -> String {
+    const HANGING_INDENT: usize = 2;
+
     let max_indent = width / 4;
     let indent = margin.min(max_indent);
     let words: Vec<_> = content.split_whitespace().collect();

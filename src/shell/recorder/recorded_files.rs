@@ -208,20 +208,22 @@ impl RecordedFiles {
                 command_files.iter().filter(|other| other.name == file.name).count() > 1;
             let Some(path) = self.required_path(file, is_named_twice) else { continue };
             let is_new = self.reported.insert(path.clone());
-            if !is_new {
-                continue;
-            }
-
-            lines += &line::setting("copy", &words::quoted(&path));
-            self.warn_unless_next_to_recording(Path::new(&path));
-            // The copy will be in the replay's directory from the start.
-            if let Some(name) = first_component(Path::new(&path)) {
-                self.initial.insert(name);
+            if is_new {
+                lines += &line::setting("copy", &words::quoted(&path));
+                self.note_copy(Path::new(&path));
             }
         }
 
         self.note_written_files();
         lines
+    }
+
+    /// Notes that a replay will copy `path` into its directory before the first command.
+    fn note_copy(&mut self, path: &Path) {
+        self.warn_unless_next_to_recording(path);
+        if let Some(name) = first_component(path) {
+            self.initial.insert(name);
+        }
     }
 
     /// Warns once about each settings file that has changed since it was copied into the header.

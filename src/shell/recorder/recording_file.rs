@@ -114,22 +114,22 @@ impl RecordingFile {
 
     /// Explains what an empty or incomplete session means for this file.
     fn warning(&self, ending: Ending) -> Option<String> {
-        let consequence = if matches!(self.target, Target::Replacement(_)) {
-            "the existing recording was not replaced"
-        } else if ending == Ending::StoppedEarly {
-            "the recording is incomplete, and kmu replay will reject it"
-        } else {
-            "the recording tests nothing"
+        let consequence = match (&self.target, ending) {
+            (_, Ending::Complete) => return None,
+            (Target::Replacement(_), _) => "the existing recording was not replaced",
+            (_, Ending::StoppedEarly) => {
+                "the recording is incomplete, and kmu replay will reject it"
+            }
+            (_, Ending::Empty) => "the recording tests nothing",
         };
 
-        match ending {
-            Ending::Complete => None,
-            Ending::Empty => Some(format!("no command was recorded, so {consequence}")),
-            Ending::StoppedEarly => Some(format!(
-                "the session stopped early, so {consequence}; to record a command that fails, \
-                 omit --strict"
-            )),
+        if ending == Ending::Empty {
+            return Some(format!("no command was recorded, so {consequence}"));
         }
+        Some(format!(
+            "the session stopped early, so {consequence}; to record a command that fails, \
+             omit --strict"
+        ))
     }
 }
 

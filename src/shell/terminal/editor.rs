@@ -76,21 +76,13 @@ impl LineEditor {
     ) -> io::Result<Line> {
         print(prompt)?;
         self.had_editing_keys = false;
-        let mut key = keyboard.wait_for_key(|| interrupts.pressed())?;
-        let is_interrupted = key.is_none();
-        if is_interrupted {
+        let Some(first_key) = keyboard.wait_for_key(|| interrupts.pressed())? else {
             print("\n")?;
             return Ok(keyboard.cancel_line());
-        }
+        };
 
-        // Collect the text that has arrived already. `key` ends up as whatever follows it.
-        let mut text = String::new();
-        while let Some(Key::Text(character)) = key {
-            text.push(character);
-            key = keyboard.queued_key()?;
-        }
-
-        match key {
+        let (text, key_after_text) = read_queued_text(keyboard, first_key)?;
+        match key_after_text {
             Some(Key::Hangup) => Ok(Line::End),
             Some(Key::Enter) => submit_unedited(keyboard, text),
             // The line is unfinished, so rustyline takes over, starting with the keys read so far.
@@ -99,7 +91,7 @@ impl LineEditor {
                     helper.completer = completer;
                 }
                 let mut keys: Vec<_> = text.chars().map(Key::Text).collect();
-                if let Some(key) = key {
+                if let Some(key) = key_after_text {
                     keys.push(key);
                 }
                 self.edit(keyboard, prompt, keys, interrupts)
@@ -161,6 +153,18 @@ impl LineEditor {
             Err(error) => Err(io::Error::other(error)),
         }
     }
+}
+
+/// Reads the text that has already arrived, starting with `first_key`. Also returns the key that
+/// follows the text, if any.
+fn read_queued_text(keyboard: &mut Keyboard, first_key: Key) -> io::Result<(String, Option<Key>)> {
+    let mut text = String::new();
+    let mut key = Some(first_key);
+    while let Some(Key::Text(character)) = key {
+        text.push(character);
+        key = keyboard.queued_key()?;
+    }
+    Ok((text, key))
 }
 
 /// Echoes and finishes a line that arrived all at once.

@@ -126,9 +126,7 @@ impl Parser {
         let (word, rest) = first_word(condition);
 
         if let Some(name) = word.strip_prefix("term=") {
-            let terminal = self.terminal.to_ascii_lowercase();
-            // `term=xterm` also matches `xterm-256color`.
-            terminal == name || terminal.split('-').next() == Some(name)
+            self.matches_terminal(name)
         } else if let Some(name) = word.strip_prefix("mode=") {
             name == mode
         } else if let Some(comparison) = condition.strip_prefix("version") {
@@ -141,6 +139,12 @@ impl Parser {
         } else {
             word == APPLICATION
         }
+    }
+
+    fn matches_terminal(&self, name: &str) -> bool {
+        let terminal = self.terminal.to_ascii_lowercase();
+        // `term=xterm` also matches `xterm-256color`.
+        terminal == name || terminal.split('-').next() == Some(name)
     }
 }
 

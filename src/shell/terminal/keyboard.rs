@@ -375,8 +375,12 @@ impl LineState {
     /// Invalid input becomes `PLACEHOLDER`, as does the first character over the limit. After that
     /// character, this returns `None`, to bound memory use.
     fn add(&mut self, input: Result<char, Unreadable>) -> Option<char> {
-        // A line that reaches the kernel's limit may have lost its end, so allow one byte less.
-        let limit = if self.may_be_truncated { CANONICAL_LIMIT - 1 } else { MAX_LINE_LENGTH };
+        let (limit, overflow) = if self.may_be_truncated {
+            // A line that reaches the kernel's limit may have lost its end, so allow one byte less.
+            (CANONICAL_LIMIT - 1, Unreadable::Truncated)
+        } else {
+            (MAX_LINE_LENGTH, Unreadable::TooLong)
+        };
         let was_already_too_long = self.length > limit;
         if was_already_too_long {
             return None;
@@ -385,18 +389,18 @@ impl LineState {
         // Invalid input counts as one byte.
         self.length += input.map_or(1, char::len_utf8);
         if self.length > limit {
-            let defect =
-                if self.may_be_truncated { Unreadable::Truncated } else { Unreadable::TooLong };
-            self.defect = Some(defect);
-            return Some(PLACEHOLDER);
+            return Some(self.reject(overflow));
         }
 
         match input {
             Ok(character) => Some(character),
-            Err(defect) => {
-                self.defect = Some(defect);
-                Some(PLACEHOLDER)
-            }
+            Err(defect) => Some(self.reject(defect)),
         }
+    }
+
+    /// Records why input is unusable, and returns the character that stands in for it.
+    fn reject(&mut self, defect: Unreadable) -> char {
+        self.defect = Some(defect);
+        PLACEHOLDER
     }
 }

@@ -68,15 +68,12 @@ pub fn read_line(
                 draft.show(if echo == Echo::Text { "^C\n" } else { "\n" });
                 break keyboard.cancel_line();
             }
-            Action::EndOfFile => {
-                if draft.text.is_empty() {
-                    break Line::End;
-                }
-                // As in canonical mode, it takes a second Ctrl-D to end a line that has text.
-                if key == previous_key {
-                    break keyboard.finish_line(std::mem::take(&mut draft.text));
-                }
+            Action::EndOfFile if draft.text.is_empty() => break Line::End,
+            // As in canonical mode, it takes a second Ctrl-D to end a line that has text.
+            Action::EndOfFile if key == previous_key => {
+                break keyboard.finish_line(std::mem::take(&mut draft.text));
             }
+            Action::EndOfFile => {}
             Action::Hangup => break Line::End,
         }
         previous_key = key;
