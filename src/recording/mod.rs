@@ -224,7 +224,7 @@ impl Recording {
     /// line endings.
     fn encode<'a>(&self, lines: impl Iterator<Item = EditedLine<'a>>) -> Vec<u8> {
         let mut bytes = self.byte_order_mark.to_vec();
-        let default_end = self.ends.iter().rev().find_map(|end| *end).unwrap_or(LineEnd::Lf);
+        let default_end = self.last_line_end().unwrap_or(LineEnd::Lf);
 
         // The original line whose place, and therefore whose ending, a new line takes.
         let mut next_original = 0;
@@ -246,14 +246,19 @@ impl Recording {
             // is the exception, because nothing would be left of it. A line that already has an
             // ending keeps it.
             let omits_line_end = self.lacks_end() && lines.peek().is_none() && !text.is_empty();
-            if let Some(end) = end {
-                self.encoding.encode(end.as_str(), &mut bytes);
-            } else if !omits_line_end {
-                self.encoding.encode(default_end.as_str(), &mut bytes);
+            match end {
+                Some(end) => self.encoding.encode(end.as_str(), &mut bytes),
+                None if omits_line_end => {}
+                None => self.encoding.encode(default_end.as_str(), &mut bytes),
             }
         }
         bytes.extend(&self.tail);
         bytes
+    }
+
+    /// The ending of the last line that has one.
+    fn last_line_end(&self) -> Option<LineEnd> {
+        self.ends.iter().rev().find_map(|end| *end)
     }
 }
 
