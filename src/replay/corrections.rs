@@ -20,15 +20,19 @@ pub fn undo(printed: &[String], expected: &[String]) -> Vec<String> {
         if shows_added_flag && !contains(expected, ADDED_FLAG) {
             continue;
         }
-        match REPLACED
-            .iter()
-            .find(|(correct, mistaken)| line.contains(correct) && contains(expected, mistaken))
-        {
-            Some((correct, mistaken)) => lines.push(line.replace(correct, mistaken)),
-            None => lines.push(line.clone()),
-        }
+        lines.push(with_old_wording(line, expected));
     }
     lines
+}
+
+/// Puts a known error back into `line`, if `expected` contains that error.
+fn with_old_wording(line: &str, expected: &[String]) -> String {
+    for (correct, mistaken) in REPLACED {
+        if line.contains(correct) && contains(expected, mistaken) {
+            return line.replace(correct, mistaken);
+        }
+    }
+    line.to_owned()
 }
 
 /// Whether a line contains `text`. Whitespace is ignored, because a recording can opt out of

@@ -167,6 +167,15 @@ fn inputs_of(file: &Path, options: &ReplayOptions) -> Vec<PathBuf> {
     let recording = Recording::read(file).unwrap_or_default();
     let Ok(itself) = file.canonicalize() else { return Vec::new() };
 
+    names_to_copy(&recording)
+        .iter()
+        .filter_map(|name| options.files_of(file).join(name).canonicalize().ok())
+        .filter(|input| *input != itself)
+        .collect()
+}
+
+/// Returns the names in all of a recording's `# copy:` lines.
+fn names_to_copy(recording: &Recording) -> Vec<String> {
     let mut names = Vec::new();
     for kind in recording.kinds() {
         if let LineKind::Comment(setting, value) = kind
@@ -176,8 +185,4 @@ fn inputs_of(file: &Path, options: &ReplayOptions) -> Vec<PathBuf> {
         }
     }
     names
-        .iter()
-        .filter_map(|name| options.files_of(file).join(name).canonicalize().ok())
-        .filter(|input| *input != itself)
-        .collect()
 }

@@ -39,8 +39,8 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
     // select another one at replay time. The exception is a cluster file that couldn't be parsed,
     // since it may set the profile itself.
     let has_unparsed_file = session.cluster.is_some() && cluster_table.is_none();
-    if !has_unparsed_file {
-        session.profile = Some(session.profile.or(session.program_profile).unwrap_or_default());
+    if session.profile.is_none() && !has_unparsed_file {
+        session.profile = Some(session.program_profile.unwrap_or_default());
     }
 
     let text = setting_lines(&session, cluster_table, is_new);

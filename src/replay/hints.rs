@@ -76,11 +76,7 @@ pub fn misplaced_line(recording: &Recording, playback: &Playback) -> Option<Diag
         }
 
         let line = &recording.lines()[index];
-        let lookalike = match Lookalike::detect(line) {
-            Some(lookalike) => lookalike,
-            None if is_command_without_prompt(line) => Lookalike::Command,
-            None => continue,
-        };
+        let Some(lookalike) = intended_kind(line) else { continue };
         let (kind, start) = match lookalike {
             Lookalike::SettingOrComment => ("a setting or comment", "\"# \""),
             Lookalike::Inspection => ("a $ line", "\"$ \""),
@@ -93,6 +89,14 @@ pub fn misplaced_line(recording: &Recording, playback: &Playback) -> Option<Diag
         return Some(Diagnostic::at(index + 1, reason));
     }
     None
+}
+
+/// Guesses what a line of expected output was meant to be. Returns `None` for ordinary output.
+fn intended_kind(line: &str) -> Option<Lookalike> {
+    match Lookalike::detect(line) {
+        None if is_command_without_prompt(line) => Some(Lookalike::Command),
+        detected => detected,
+    }
 }
 
 /// Returns true for a command that lacks its prompt, such as `deleteKey -k 7` or
@@ -206,23 +210,23 @@ fn failed_login((step, result): Failure<'_>, plan: &Plan, users: &[InitialUser])
     };
     let RecordedLogin { user_type, name, password } = login?;
     let Some(LineOutcome::Ran(code)) = result.outcome else { return None };
-    let is_masked = password.is_none_or(|password| *password == MASK);
+    let shows_password = password.is_some_and(|password| *password != MASK);
 
     let is_initial_user = users.iter().any(|user| user.name.eq_ignore_ascii_case(&name));
     let reports_unknown_user =
         [ReturnCode::UNKNOWN_USER, ReturnCode::UNKNOWN_USER_NAME].contains(&code);
     // Words that are joined by tabs or no-break spaces may include the password.
-    let may_reveal_password = is_joined(&name) || is_joined(&user_type);
-    if reports_unknown_user && !is_initial_user && !may_reveal_password {
+    let has_joined_words = is_joined(&name) || is_joined(&user_type);
+    if reports_unknown_user && !is_initial_user && !has_joined_words {
         let mut reason = format!("the cluster has no user {name}");
-        if !is_masked {
+        if shows_password {
             reason += &format!(". Replace the password on line {} with {MASK}", step.line);
         }
         return Some(suggest_settings(&reason, &settings_for_new_user(&user_type, &name, users)));
     }
 
     let is_rejected = [ReturnCode::LOGIN_FAILURE, ReturnCode::INVALID_PASSWORD].contains(&code);
-    if is_rejected && !is_masked {
+    if is_rejected && shows_password {
         return Some(format!(
             "the password on line {} was rejected; replace it with {MASK}",
             step.line
@@ -281,14 +285,19 @@ fn other_servers((step, result): Failure<'_>) -> Option<String> {
 fn servers_in(lines: &[String]) -> Vec<String> {
     let mut names = Vec::new();
     for line in lines {
-        if let Some((_, server)) = line.split_once("on server ")
-            && let Some(name) = server.split(['(', ')']).nth(1)
+        if let Some(name) = server_name(line)
             && !names.iter().any(|known| known == name)
         {
             names.push(name.to_owned());
         }
     }
     names
+}
+
+/// Extracts `NAME` from a line that contains `on server N(NAME)`.
+fn server_name(line: &str) -> Option<&str> {
+    let (_, number_and_name) = line.split_once("on server ")?;
+    number_and_name.split(['(', ')']).nth(1)
 }
 
 /// Suggests ignoring node order, node count or whitespace if the output differs only in those, as

@@ -61,9 +61,12 @@ impl PreparedKeys {
         let current = roles.actual(Handles, recorded).map(str::to_owned);
         let Some(alternatives) = self.alternatives(recorded, current.as_deref()) else { return };
 
-        // The first guess keeps the current mapping, or leaves an unmapped handle unmapped.
-        let guess = self.guesses.next(line, 1 + alternatives.len());
-        let chosen = if guess == 0 { current.as_ref() } else { alternatives.get(guess - 1) };
+        // The first candidate keeps the current mapping, or leaves an unmapped handle unmapped.
+        let mut candidates = vec![current];
+        candidates.extend(alternatives.into_iter().map(Some));
+
+        let guess = self.guesses.next(line, candidates.len());
+        let chosen = candidates.get(guess).and_then(Option::as_ref);
         if let Some(chosen) = chosen {
             remap(recorded, chosen, roles);
             // The key is taken, so no other handle can choose it.

@@ -118,13 +118,7 @@ fn run_once(
 
     let mut steps = Vec::with_capacity(plan.steps.len());
     for step in &plan.steps {
-        let mut result = match &step.action {
-            StepAction::Begin => player.begin(step)?,
-            StepAction::Command(line) => player.command(line, step)?,
-            StepAction::Inspect(line) => player.inspect(line, step, &directory, context)?,
-        };
-        player.compare(step, &mut result)?;
-        steps.push(result);
+        steps.push(player.play(step, &directory, context)?);
     }
 
     let faults = setup.faults.untriggered_in(&setup.opened, clock.now().saturating_sub(start_time));
@@ -310,6 +304,22 @@ impl Player {
         Ok(printed)
     }
 
+    /// Runs one step, and compares its output with the recording.
+    fn play(
+        &mut self,
+        step: &ReplayStep,
+        directory: &ScratchDir,
+        context: &ReplayContext<'_>,
+    ) -> Result<StepResult, Diagnostic> {
+        let mut result = match &step.action {
+            StepAction::Begin => self.begin(step)?,
+            StepAction::Command(line) => self.command(line, step)?,
+            StepAction::Inspect(line) => self.inspect(line, step, directory, context)?,
+        };
+        self.compare(step, &mut result)?;
+        Ok(result)
+    }
+
     /// Compares a step's output with the recording, and stores the diff in `result`.
     fn compare(&mut self, step: &ReplayStep, result: &mut StepResult) -> Result<(), Diagnostic> {
         if let StepAction::Command(line) = &step.action
@@ -352,15 +362,20 @@ impl Player {
             modes.replace(Item::CheckValues, MatchMode::Exact, MatchMode::ByRole);
         }
 
-        // A long key length is normally compared approximately. Compare it exactly if the last key
-        // of that length is of a type whose length isn't random.
-        if let Some(length) = long_value_lengths(printed).next()
-            && let Some(key) = self.keys().iter().rfind(|key| key.value_length as usize == length)
-            && !has_random_length(key)
-        {
+        // A long key length is compared approximately only if it may be random.
+        if self.shows_fixed_key_length(printed) {
             modes.replace(Item::Data, MatchMode::Alike, MatchMode::Exact);
         }
         modes
+    }
+
+    /// Whether `printed` shows a long key length, and the last key of that length is of a type
+    /// whose length isn't random.
+    fn shows_fixed_key_length(&self, printed: &[String]) -> bool {
+        let Some(length) = long_value_lengths(printed).next() else { return false };
+        let keys = self.keys();
+        let last_key = keys.iter().rfind(|key| key.value_length as usize == length);
+        last_key.is_some_and(|key| !has_random_length(key))
     }
 
     /// Returns the reason, if any, why `--bless` must not write a step's output to the recording.
@@ -372,12 +387,7 @@ impl Player {
         };
 
         // An inspection such as `$ cat FILE`, which can also follow a prompt, may show a secret.
-        let after_prefix: Vec<_> = words
-            .iter()
-            .map(String::as_str)
-            .skip_while(|word| *word != inspect::PREFIX)
-            .skip(1)
-            .collect();
+        let after_prefix = inspection_words(&words);
         if let Some(Inspection::Files(inspection)) = Inspection::after_prefix(&after_prefix)
             && result.outcome?.is_success()
         {
@@ -539,6 +549,12 @@ impl Player {
         }
         Ok(output)
     }
+}
+
+/// Returns the words after the `$` that starts an inspection, or none if there is no `$`.
+fn inspection_words(words: &[String]) -> Vec<&str> {
+    let from_prefix = words.iter().map(String::as_str).skip_while(|word| *word != inspect::PREFIX);
+    from_prefix.skip(1).collect()
 }
 
 /// Returns the files that are no secret, because the recording already has their contents.

@@ -67,13 +67,7 @@ pub fn start(
     let RecordedOptions { mut session, brief_help, program } = settings.options;
     let warnings = override_warnings(&context.session, &session);
 
-    // The recording's `# fault:` lines may be a copy of the `--faults` file. If so, ignore the
-    // file, so that its faults aren't injected twice.
-    if let Some(file_faults) = session.faults.as_deref().and_then(faults_in)
-        && session.fault.ends_with(&file_faults)
-    {
-        session.faults = None;
-    }
+    ignore_copied_faults_file(&mut session);
     let cluster_line = plan.values_of("cluster").next().map(|(line, _)| line);
     let faults = InjectedFaults {
         faults: session.fault.clone(),
@@ -90,6 +84,16 @@ pub fn start(
             .with_brief_help(brief_help)
             .with_program(program.as_deref());
     Ok(Setup { opened, output, warnings, faults, servers: settings.servers })
+}
+
+/// Ignores the `--faults` file if the recording's `# fault:` lines are a copy of it, so that its
+/// faults aren't injected twice.
+fn ignore_copied_faults_file(session: &mut SessionOptions) {
+    if let Some(file_faults) = session.faults.as_deref().and_then(faults_in)
+        && session.fault.ends_with(&file_faults)
+    {
+        session.faults = None;
+    }
 }
 
 /// Opens an in-memory cluster. If the recording has `# cluster:` lines, `cluster_text` is their

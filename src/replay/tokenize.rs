@@ -218,14 +218,15 @@ fn multiline_segment(
 
     let mut values = Vec::new();
     if modes.mode_for(item) == MatchMode::ByRole {
-        // Only a value on a single line has a span.
-        let span = match rows {
-            [row] => Some(indentation(row)..row.trim_end().len()),
-            _ => None,
-        };
-        values.push(VaryingValue { item, text, span, strict: true });
+        values.push(VaryingValue { item, text, span: single_row_span(rows), strict: true });
     }
     Segment { skeleton, values, lines: range.collect(), key_length, node: None }
+}
+
+/// Returns the byte range of a value within its row, or `None` unless it has exactly one row.
+fn single_row_span(rows: &[String]) -> Option<Range<usize>> {
+    let [row] = rows else { return None };
+    Some(indentation(row)..row.trim_end().len())
 }
 
 /// Returns what is the same in every run about the value `text`, which follows `heading`.
@@ -308,16 +309,7 @@ fn varying_spans(line: &str) -> Vec<(Item, Range<usize>)> {
     if let Some((name, value)) = line.split_once(':')
         && let Some((_, item)) = ROWS.iter().find(|(known, _)| *known == name.trim())
     {
-        let value = value.trim();
-        let is_number = leading_digits(value) == value.len();
-        if *item == Item::Handles && !is_number {
-            // A handle field can show arbitrary text that was read from a file. Compare that as
-            // ordinary text.
-            return Vec::new();
-        }
-        // The value ends the line, apart from trailing whitespace.
-        let end = line.trim_end().len();
-        return vec![(*item, end - value.len()..end)];
+        return field_spans(line, *item, value.trim());
     }
 
     if let Some(at) = line.find(SESSION_HANDLE) {
@@ -326,9 +318,25 @@ fn varying_spans(line: &str) -> Vec<(Item, Range<usize>)> {
         return vec![(Item::Sessions, start..end)];
     }
     if let Some(number) = line.strip_prefix(KEY_LENGTH) {
-        return vec![(Item::Data, KEY_LENGTH.len()..KEY_LENGTH.len() + leading_digits(number))];
+        let start = KEY_LENGTH.len();
+        let end = start + leading_digits(number);
+        return vec![(Item::Data, start..end)];
     }
     created_handle_spans(line).into_iter().map(|span| (Item::Handles, span)).collect()
+}
+
+/// Like [`varying_spans`], for a `line` of the form `NAME: VALUE`.
+fn field_spans(line: &str, item: Item, value: &str) -> Vec<(Item, Range<usize>)> {
+    let is_number = leading_digits(value) == value.len();
+    if item == Item::Handles && !is_number {
+        // A handle field can show arbitrary text that was read from a file. Compare that as
+        // ordinary text.
+        return Vec::new();
+    }
+    // The value ends the line, apart from trailing whitespace.
+    let end = line.trim_end().len();
+    let start = end - value.len();
+    vec![(item, start..end)]
 }
 
 /// Returns the span of the handle that starts at byte `start`, or no span if there is no number.

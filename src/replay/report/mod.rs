@@ -187,11 +187,13 @@ impl<'a> Reporter<'a> {
             return Vec::new();
         }
 
-        let faults = self.session.fault.iter().enumerate();
-        faults
-            .filter(|(index, _)| unused_per_session.iter().all(|unused| unused.contains(index)))
-            .map(|(_, fault)| format!("no recording triggered --fault {fault:?} (--strict)"))
-            .collect()
+        let mut errors = Vec::new();
+        for (index, fault) in self.session.fault.iter().enumerate() {
+            if unused_per_session.iter().all(|unused| unused.contains(&index)) {
+                errors.push(format!("no recording triggered --fault {fault:?} (--strict)"));
+            }
+        }
+        errors
     }
 
     /// Prints the remaining annotations, the summary and the `failures` of the run as a whole.

@@ -121,13 +121,18 @@ pub fn diff(difference: &Difference, is_colored: bool) -> String {
         } else {
             printable(row)
         };
-        text += &match change {
-            ChangeTag::Equal => format!("{number:>6}   {row}\n"),
-            ChangeTag::Delete => colored_line(&format!("{number:>6} - {row}"), RED, is_colored),
-            ChangeTag::Insert => colored_line(&format!("       + {row}"), GREEN, is_colored),
-        };
+        text += &diff_line(change, number, &row, is_colored);
     }
     text
+}
+
+/// Formats one row of a diff. An inserted row is shown without the line `number`.
+fn diff_line(change: ChangeTag, number: usize, row: &str, is_colored: bool) -> String {
+    match change {
+        ChangeTag::Equal => format!("{number:>6}   {row}\n"),
+        ChangeTag::Delete => colored_line(&format!("{number:>6} - {row}"), RED, is_colored),
+        ChangeTag::Insert => colored_line(&format!("       + {row}"), GREEN, is_colored),
+    }
 }
 
 fn is_near_change(changes: &[ChangeTag], index: usize) -> bool {
