@@ -53,12 +53,7 @@ impl Flattened {
     /// Replaces each `<<END` in `source` with `<"BODY"`, and removes the body from where it was.
     pub fn new(source: &str) -> Self {
         let heredocs = Scanner::scan(source, ScanContext::TOP_LEVEL).heredocs;
-        let mut cuts = Vec::new();
-        for (index, heredoc) in heredocs.iter().enumerate() {
-            cuts.push((heredoc.operator.clone(), Cut::Operator(index)));
-            cuts.push((heredoc.text.start..heredoc.end, Cut::Body));
-        }
-        cuts.sort_by_key(|(range, cut)| (range.start, *cut));
+        let cuts = sorted_cuts(&heredocs);
 
         let mut flat = Self { text: String::new(), heredocs, parts: Vec::new() };
         let mut copied_up_to = 0;
@@ -118,6 +113,17 @@ impl Flattened {
         let heredoc = self.heredocs.iter().find(|heredoc| heredoc.pending_delimiter.is_some());
         heredoc.map(|heredoc| heredoc.operator.start)
     }
+}
+
+/// Returns the ranges of the script that flattening changes, in order of offset.
+fn sorted_cuts(heredocs: &[Heredoc]) -> Vec<(Range<usize>, Cut)> {
+    let mut cuts = Vec::new();
+    for (index, heredoc) in heredocs.iter().enumerate() {
+        cuts.push((heredoc.operator.clone(), Cut::Operator(index)));
+        cuts.push((heredoc.text.start..heredoc.end, Cut::Body));
+    }
+    cuts.sort_by_key(|(range, cut)| (range.start, *cut));
+    cuts
 }
 
 impl Heredoc {

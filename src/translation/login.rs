@@ -41,14 +41,13 @@ pub fn before_command(
     script: &mut ScriptWriter<'_>,
     words: &[ShellWord],
 ) -> Result<LoginPrefix, String> {
-    let starts_with_login = words.first().is_some_and(|word| word.is("loginHSM"));
-    let login = match commands::find("loginHSM") {
-        Some(login) if starts_with_login => login,
+    let rest = match words {
+        [first, rest @ ..] if first.is("loginHSM") => rest,
         _ => return Ok(LoginPrefix::default()),
     };
+    let Some(login) = commands::find("loginHSM") else { return Ok(LoginPrefix::default()) };
 
     // The login's arguments end at the first word that isn't one of its flags.
-    let rest = &words[1..];
     let arguments = match login.walk(rest).into_iter().find(|argument| argument.flag.is_none()) {
         Some(unknown) => &rest[..unknown.at],
         None => rest,

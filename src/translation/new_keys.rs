@@ -85,6 +85,20 @@ fn pair(
 /// Translates `importPubKey`. Reads the key file, because `cloudhsm-cli` needs the key type.
 pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
     let file = flags.get("-f").and_then(|file| file.value.as_deref()).unwrap_or_default();
+    let key_type = public_key_type(script, file)?;
+
+    let class = if key_type == KeyType::Ec { "ec-public" } else { "rsa-public" };
+    Ok(NewCommand::cli(&format!(
+        "key import pem --path {} --label {} --key-type-class {class} --attributes {}{}",
+        flags.written("-f")?,
+        flags.written("-l")?,
+        attributes(flags, Class::Public, key_type)?,
+        options(script, flags, "")?
+    )))
+}
+
+/// Reads the type of the public key in `file`. Assumes RSA, with a TODO, if the key is unreadable.
+fn public_key_type(script: &mut ScriptWriter<'_>, file: &str) -> Result<KeyType, String> {
     // Treat an unreadable file as empty. It then fails to parse below, which produces a TODO.
     let content = read::key_text(Path::new(file)).unwrap_or_default();
 
@@ -105,15 +119,7 @@ pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCom
             KeyType::Rsa
         }
     };
-
-    let class = if key_type == KeyType::Ec { "ec-public" } else { "rsa-public" };
-    Ok(NewCommand::cli(&format!(
-        "key import pem --path {} --label {} --key-type-class {class} --attributes {}{}",
-        flags.written("-f")?,
-        flags.written("-l")?,
-        attributes(flags, Class::Public, key_type)?,
-        options(script, flags, "")?
-    )))
+    Ok(key_type)
 }
 
 /// Returns the `cloudhsm-cli` attributes for a new key, such as `extractable=false`. They permit
@@ -183,6 +189,22 @@ pub fn options(
         return Err(String::from("The old tool rejected -timeout without -min_srv."));
     }
 
+    let options = sharing_options(script, flags, prefix)?;
+    if ["-min_srv", "-timeout", "-attest"].iter().any(|flag| flags.has(flag)) {
+        script.note(
+            "-min_srv, -timeout and -attest were dropped: cloudhsm-cli itself checks that a key \
+             is on two HSMs.",
+        );
+    }
+    Ok(options)
+}
+
+/// Translates `-u` and `-m_value`. See [`options`] for `prefix`.
+fn sharing_options(
+    script: &mut ScriptWriter<'_>,
+    flags: &Flags,
+    prefix: &str,
+) -> Result<String, String> {
     let mut options = String::new();
     if flags.has("-u") {
         options += " --share-crypto-users";
@@ -198,12 +220,6 @@ pub fn options(
         let number = &number.written;
         options += &format!(
             " --manage-{prefix}key-quorum-value {number} --use-{prefix}key-quorum-value {number}"
-        );
-    }
-    if ["-min_srv", "-timeout", "-attest"].iter().any(|flag| flags.has(flag)) {
-        script.note(
-            "-min_srv, -timeout and -attest were dropped: cloudhsm-cli itself checks that a key \
-             is on two HSMs.",
         );
     }
     Ok(options)

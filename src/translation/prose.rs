@@ -56,12 +56,18 @@ fn starts_like_sentence(text: &str) -> bool {
 
 /// Whether a line has inline code of several words, or names an SDK 3 command with its arguments.
 pub fn quotes_command(line: &str) -> bool {
+    has_multiword_code(line) || contains_call(line)
+}
+
+/// Whether a line has inline code that contains a space or is delimited by double backticks.
+fn has_multiword_code(line: &str) -> bool {
     // Every second piece lies between two backticks.
     let mut code_spans = line.split('`').skip(1).step_by(2);
-    if line.contains("``") || code_spans.any(|code| code.trim().contains(' ')) {
-        return true;
-    }
+    line.contains("``") || code_spans.any(|code| code.trim().contains(' '))
+}
 
+/// Whether a line names an SDK 3 command with its arguments, ignoring any markup.
+fn contains_call(line: &str) -> bool {
     let is_separator = |c: char| c.is_whitespace() || "`*|\"'()[]>".contains(c);
     let words: Vec<_> = line
         .split(is_separator)
@@ -252,11 +258,7 @@ fn password_after(line: &str, end: usize) -> Option<Range<usize>> {
 
     // `key_mgmt_util` takes `-p PASSWORD`.
     if is_option(first_text) {
-        let mut argument = first;
-        while &line[argument.clone()] != "-p" {
-            argument = next_argument(line, argument.end)?;
-        }
-        return next_argument(line, argument.end);
+        return password_flag_value(line, first);
     }
 
     // `cloudhsm_mgmt_util` takes `TYPE NAME PASSWORD`.
@@ -267,6 +269,15 @@ fn password_after(line: &str, end: usize) -> Option<Range<usize>> {
     }
     let user_name = next_argument(line, first.end)?;
     next_argument(line, user_name.end)
+}
+
+/// Returns the range of the value of `-p`, searching `line` from the argument `first` onward.
+fn password_flag_value(line: &str, first: Range<usize>) -> Option<Range<usize>> {
+    let mut argument = first;
+    while &line[argument.clone()] != "-p" {
+        argument = next_argument(line, argument.end)?;
+    }
+    next_argument(line, argument.end)
 }
 
 /// Whether the last word of `text` is a command that takes a password.

@@ -125,11 +125,10 @@ fn write_steps(script: &mut ScriptWriter<'_>, steps: &[Step]) {
         match step {
             Step::Command(command) => {
                 let translation = command.translate(script, &mut session);
-                let keys_used_later: Vec<_> = command
-                    .new_keys
-                    .iter()
-                    .filter(|key| last_uses.get(&*key.handle).is_some_and(|last| *last > index))
-                    .collect();
+                let is_used_later =
+                    |handle: &str| last_uses.get(handle).is_some_and(|last_use| *last_use > index);
+                let keys_used_later: Vec<_> =
+                    command.new_keys.iter().filter(|key| is_used_later(&key.handle)).collect();
                 write_command(script, translation, &keys_used_later);
             }
             Step::Shell(command) => translate_for_shell(script, command),

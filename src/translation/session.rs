@@ -132,16 +132,11 @@ impl<'a> Session<'a> {
             questions.iter().filter(|question| matches!(question, Question::Password(_))).count();
         let answer = self.take_answer(question, max_passwords);
 
-        match answer.and_then(|text| question.is_yes(text)) {
-            Some(true) => Ok(true),
-            _ if question == Question::Boolean => {
-                Err("The old tool prompted for the value, which must be 1.")
-            }
-            Some(false) => Ok(false),
-            None => {
-                Err("The old tool asked for confirmation, and ran nothing until it read y or n.")
-            }
+        let is_yes = answer.and_then(|text| question.is_yes(text));
+        if question == Question::Boolean && is_yes != Some(true) {
+            return Err("The old tool prompted for the value, which must be 1.");
         }
+        is_yes.ok_or("The old tool asked for confirmation, and ran nothing until it read y or n.")
     }
 
     /// Consumes the input through the answer to `question`. Consumes nothing if more than

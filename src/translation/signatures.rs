@@ -53,13 +53,8 @@ fn read_operation(
     verb: &str,
 ) -> Result<Operation, String> {
     let number = flags.literal_value("-m")?;
-    let unknown = || format!("There is no mechanism {number}.");
-    let index: usize = number.parse().map_err(|_| unknown())?;
-    let (mechanism, hash) = match index {
-        0..5 => ("rsa-pkcs", RSA_HASHES[index]),
-        5..10 => ("rsa-pkcs-pss", RSA_HASHES[index - 5]),
-        15..20 => ("ecdsa", ECDSA_HASHES[index - 15]),
-        _ => return Err(unknown()),
+    let Some((mechanism, hash)) = mechanism_and_hash(number) else {
+        return Err(format!("There is no mechanism {number}."));
     };
 
     let key = flags.get("-k").map(|key| script.key(key)).unwrap_or_default();
@@ -72,6 +67,17 @@ fn read_operation(
         arguments += &format!(" --mgf mgf1-{hash} --salt-length {salt_length}");
     }
     Ok(Operation { arguments, is_ecdsa: mechanism == "ecdsa" })
+}
+
+/// Returns the names that `cloudhsm-cli` uses for the mechanism and hash function of a `-m` number.
+fn mechanism_and_hash(number: &str) -> Option<(&'static str, &'static str)> {
+    let number: usize = number.parse().ok()?;
+    match number {
+        0..5 => Some(("rsa-pkcs", RSA_HASHES[number])),
+        5..10 => Some(("rsa-pkcs-pss", RSA_HASHES[number - 5])),
+        15..20 => Some(("ecdsa", ECDSA_HASHES[number - 15])),
+        _ => None,
+    }
 }
 
 /// The length in bytes of the digest of a hash function such as `sha256`.

@@ -108,18 +108,21 @@ impl<'a> Tree<'a> {
             tree = Self::parse(source, &flat.text);
         }
 
-        // Give up on whatever tree-sitter still gets wrong.
-        if let Some(LineEnd { node, .. }) = tree.overlooked_line_end(&flat.text) {
-            tree.mark_unparsed_from(node);
-        }
-        if let Some(node) = (1..tree.nodes.len()).find(|node| tree.is_misparsed(*node)) {
-            tree.mark_unparsed_from(node);
-        }
-
+        tree.mark_misparsed(&flat.text);
         tree.return_to_source(flat);
         tree.find_gaps();
         tree.index_names();
         tree
+    }
+
+    /// Gives up on whatever tree-sitter got wrong when it parsed `text`.
+    fn mark_misparsed(&mut self, text: &str) {
+        if let Some(LineEnd { node, .. }) = self.overlooked_line_end(text) {
+            self.mark_unparsed_from(node);
+        }
+        if let Some(node) = (1..self.nodes.len()).find(|node| self.is_misparsed(*node)) {
+            self.mark_unparsed_from(node);
+        }
     }
 
     /// Marks the script as unparsed from the top-level statement that contains `node`.
@@ -185,16 +188,18 @@ impl<'a> Tree<'a> {
 
         // A statement with an unterminated here-document counts as a parse error.
         if let Some(heredoc_offset) = flat.unfinished() {
-            let statement = self
-                .top_level_nodes()
-                .rfind(|node| self.start(*node) <= heredoc_offset)
-                .unwrap_or(ROOT);
+            let statement = self.statement_at(heredoc_offset);
             self.parsed_until = self.parsed_until.min(self.start(statement));
         }
 
         self.nodes_by_offset = (0..self.nodes.len()).collect();
         self.nodes_by_offset.sort_by_key(|at| self.nodes[*at].range.start);
         self.heredocs = flat.heredocs;
+    }
+
+    /// The last top-level node that starts at or before `offset`, or else the root.
+    fn statement_at(&self, offset: usize) -> usize {
+        self.top_level_nodes().rfind(|node| self.start(*node) <= offset).unwrap_or(ROOT)
     }
 
     /// Appends the node at `cursor` and its descendants, except for punctuation and keywords.

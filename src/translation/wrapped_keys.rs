@@ -79,13 +79,7 @@ pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand
     let (key_type_class, class, key_type) =
         flags.choice("-kt", DEFAULT_KEY_TYPE, &KEY_TYPES, "Unwrap an AES key.")?;
     if flags.has("-noheader") {
-        // Without a header, the flags must describe the key. `written` fails if one is missing.
-        for required in ["-l", "-kc", "-kt"] {
-            flags.written(required)?;
-        }
-        if flags.literal_value("-kc")? != class.number().to_string() {
-            return Err(String::from("The old tool rejected a -kc that doesn't match -kt."));
-        }
+        check_key_description(flags, class)?;
     }
 
     let label = flags.get("-l").map_or("unwrapped", |label| &label.written);
@@ -96,6 +90,18 @@ pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand
         new_keys::attributes(flags, class, key_type)?,
         new_keys::options(script, flags, "")?
     )))
+}
+
+/// Checks the flags that describe a key whose file has no header. `class` follows from `-kt`.
+fn check_key_description(flags: &Flags, class: Class) -> Result<(), String> {
+    // `written` fails if a flag is missing.
+    for required in ["-l", "-kc", "-kt"] {
+        flags.written(required)?;
+    }
+    if flags.literal_value("-kc")? != class.number().to_string() {
+        return Err(String::from("The old tool rejected a -kc that doesn't match -kt."));
+    }
+    Ok(())
 }
 
 /// A wrapping mechanism in `cloudhsm-cli`.

@@ -365,15 +365,7 @@ impl CallTranslator<'_, '_, '_> {
         let Some(input) = SessionInput::from_command(tree, at) else { return false };
         let (text, syntax) = input.text();
 
-        let mut assignments = Vec::new();
-        for part in tree.parts(at).filter(|part| tree.kind(*part) == "variable_assignment") {
-            // In `k=7 key_mgmt_util <<END`, a `$k` in the here-document expands to the old value of
-            // `k`. The translation assigns `k` first, which would change the meaning.
-            if syntax == LineSyntax::Expanded && text.contains(tree.name(part)) {
-                return false;
-            }
-            assignments.push(self.edits.text(tree.range(part)));
-        }
+        let Some(assignments) = self.session_assignments(at, &text, syntax) else { return false };
 
         match sessions::translate(
             self.script, tool, &text, syntax, &invocation.program, &assignments,
@@ -386,6 +378,27 @@ impl CallTranslator<'_, '_, '_> {
             }
         }
         true
+    }
+
+    /// Returns the variable assignments in front of the call at node `at`. Returns `None` if its
+    /// `input` may expand one of those variables.
+    fn session_assignments(
+        &self,
+        at: usize,
+        input: &str,
+        syntax: LineSyntax,
+    ) -> Option<Vec<String>> {
+        let tree = self.tree;
+        let mut assignments = Vec::new();
+        for part in tree.parts(at).filter(|part| tree.kind(*part) == "variable_assignment") {
+            // In `k=7 key_mgmt_util <<END`, a `$k` in the here-document expands to the old value of
+            // `k`. The translation assigns `k` first, which would change the meaning.
+            if syntax == LineSyntax::Expanded && input.contains(tree.name(part)) {
+                return None;
+            }
+            assignments.push(self.edits.text(tree.range(part)));
+        }
+        Some(assignments)
     }
 
     /// Replaces the call at node `at`, and its `input`, with the translated `subshell`.

@@ -327,14 +327,7 @@ impl<'a> DataFlow<'a> {
     /// Returns `None` for other uses, including `export x=…`, `x+=…` and `x[0]=…`.
     fn assignment(&self, substitution: usize) -> Option<usize> {
         let tree = self.tree;
-        let mut value = substitution;
-        if tree.parent_kind(substitution) == "string" {
-            value = tree.parent(substitution);
-            // The string must consist of the substitution and two quotes.
-            if tree.range(value).len() != tree.range(substitution).len() + 2 {
-                return None;
-            }
-        }
+        let value = with_enclosing_quotes(tree, substitution)?;
         let assignment = tree.parent(value);
         if tree.kind(assignment) != "variable_assignment" {
             return None;
@@ -368,6 +361,17 @@ impl<'a> DataFlow<'a> {
             || target.starts_with("(logger ")
             || self.logs.contains(target)
     }
+}
+
+/// Returns the string node around `substitution`, or `substitution` itself if it isn't quoted.
+/// Returns `None` if the string contains anything else.
+fn with_enclosing_quotes(tree: &Tree<'_>, substitution: usize) -> Option<usize> {
+    if tree.parent_kind(substitution) != "string" {
+        return Some(substitution);
+    }
+    let string = tree.parent(substitution);
+    let adds_only_quotes = tree.range(string).len() == tree.range(substitution).len() + 2;
+    if adds_only_quotes { Some(string) } else { None }
 }
 
 /// Returns the words of every call to `command`.

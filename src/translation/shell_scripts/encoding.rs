@@ -13,19 +13,24 @@ pub const CARRIAGE_RETURN: char = '\u{f70d}';
 /// Decodes a script so that `encode` restores the exact bytes.
 pub fn decode(bytes: &[u8]) -> String {
     let mut text = String::new();
-    let escape = |byte: &u8| char::from_u32(PRIVATE_USE_BASE + u32::from(*byte));
     for chunk in bytes.utf8_chunks() {
         for character in chunk.valid().chars() {
-            match byte_of(character) {
+            if byte_of(character).is_some() {
                 // `encode` would mistake this character for an escaped byte, so escape each of its
                 // UTF-8 bytes instead.
-                Some(_) => text.extend(character.to_string().as_bytes().iter().filter_map(escape)),
-                None => text.push(character),
+                text += &escape_bytes(character.to_string().as_bytes());
+            } else {
+                text.push(character);
             }
         }
-        text.extend(chunk.invalid().iter().filter_map(escape));
+        text += &escape_bytes(chunk.invalid());
     }
     text.replace("\r\n", &format!("{CARRIAGE_RETURN}\n"))
+}
+
+/// Represents each byte by its private-use code point.
+fn escape_bytes(bytes: &[u8]) -> String {
+    bytes.iter().filter_map(|byte| char::from_u32(PRIVATE_USE_BASE + u32::from(*byte))).collect()
 }
 
 /// Converts text from [`decode`] back to bytes, restoring invalid UTF-8 and carriage returns.

@@ -243,19 +243,22 @@ fn awk(separator: &str, program: &str, text: &str) -> Option<String> {
         return None;
     }
 
-    let mut printed = Vec::new();
-    for line in text.lines().filter(|line| pattern.is_match(line)) {
-        let fields: Vec<&str> = match separator {
-            " " => line.split_whitespace().collect(),
-            _ => line.split(separator).collect(),
-        };
-        let field = match parts["field"].parse::<usize>() {
-            Ok(number) => fields.get(number - 1),
-            Err(_) => fields.last(), // `$NF`
-        };
-        printed.push(field.copied().unwrap_or_default());
-    }
-    Some(join_lines(printed))
+    let lines = text.lines().filter(|line| pattern.is_match(line));
+    Some(join_lines(lines.map(|line| awk_field(line, separator, &parts["field"]))))
+}
+
+/// Returns a field of `line`, or an empty string if it is missing. `field` is a number that counts
+/// from 1, or `NF` for the last field.
+fn awk_field<'a>(line: &'a str, separator: &str, field: &str) -> &'a str {
+    let fields: Vec<&str> = match separator {
+        " " => line.split_whitespace().collect(),
+        _ => line.split(separator).collect(),
+    };
+    let selected = match field.parse::<usize>() {
+        Ok(number) => fields.get(number - 1),
+        Err(_) => fields.last(),
+    };
+    selected.copied().unwrap_or_default()
 }
 
 /// Simulates `cut -d X -f N`. A line that doesn't contain `X` is printed unchanged.

@@ -73,6 +73,20 @@ impl Invocation {
     fn wrap(&mut self, wrappers: &[ShellWord]) {
         // A barrier, such as `env -i`, keeps a `VAR=value` prefix from reaching the program.
         self.takes_variables = !wrappers.iter().any(is_barrier);
+        let mut prefix = self.format_wrappers(wrappers);
+
+        // If the login variables can't go before the wrappers, set them afterward.
+        if !self.takes_variables && !self.login.is_empty() {
+            if !self.login.starts_with("env ") {
+                prefix += "env ";
+            }
+            prefix += &std::mem::take(&mut self.login);
+        }
+        self.program.insert_str(0, &prefix);
+    }
+
+    /// Formats `wrappers` for the new call, with a space after each word.
+    fn format_wrappers(&self, wrappers: &[ShellWord]) -> String {
         let mut prefix = String::new();
         for word in wrappers {
             if word.is("sudo") && self.takes_variables {
@@ -83,16 +97,7 @@ impl Invocation {
             }
         }
         // The original may have had `-E` already.
-        prefix = prefix.replace("-E -E ", "-E ");
-
-        // If the login variables can't go before the wrappers, set them afterward.
-        if !self.takes_variables && !self.login.is_empty() {
-            if !self.login.starts_with("env ") {
-                prefix += "env ";
-            }
-            prefix += &std::mem::take(&mut self.login);
-        }
-        self.program.insert_str(0, &prefix);
+        prefix.replace("-E -E ", "-E ")
     }
 }
 

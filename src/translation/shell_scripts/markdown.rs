@@ -77,20 +77,28 @@ pub fn read(source: &str) -> Document {
     let mut block = Block::Text;
     let mut has_todo = false;
     for line in plain {
-        let ParsedLine { mut text, content, next_block } = block.parse(&line.text);
+        let ParsedLine { text, content, next_block } = block.parse(&line.text);
         block = next_block;
         if content == Content::Step {
             has_todo = true;
             lines.push(Line { text: STEP_TODO.to_owned(), place: Place::Outside });
         }
 
-        let place = if content == Content::Code { Place::Code } else { Place::Outside };
-        if place == Place::Outside && !text.trim().is_empty() {
-            text = prose::comment(text.trim().trim_start_matches(['#', ' ']));
+        if content == Content::Code {
+            lines.push(Line { text, place: Place::Code });
+        } else {
+            lines.push(Line { text: commented_out(text), place: Place::Outside });
         }
-        lines.push(Line { text, place });
     }
     Document { lines, has_todo }
+}
+
+/// Turns a line of text or a heading into a shell comment. A blank line is left unchanged.
+fn commented_out(text: String) -> String {
+    if text.trim().is_empty() {
+        return text;
+    }
+    prose::comment(text.trim().trim_start_matches(['#', ' ']))
 }
 
 fn has_markup(source: &str, lines: &[Line]) -> bool {

@@ -259,6 +259,11 @@ fn shell_command(lines: &[Line]) -> Option<Passage> {
         return None;
     }
 
+    complete_command(start, lines, has_prompt)
+}
+
+/// Adds continuation lines to `start`, the command on the first of `lines`, until it is complete.
+fn complete_command(start: &str, lines: &[Line], has_prompt: bool) -> Option<Passage> {
     let mut command = start.to_owned();
     let mut line_count = 1;
     loop {

@@ -37,17 +37,20 @@ pub fn find(lines: &[Line]) -> Option<TypedSession<'_>> {
     // The session can't extend past the line that starts the next one.
     let entries = rest.iter().take_while(|line| launched_tool(line).is_none()).map(Entry::parse);
 
-    // The lines form a session only if the first command is clearly an SDK 3 command. Names such as
-    // `exit` and `sign` could be shell commands, so require an underscore or an uppercase letter,
-    // as in `loginHSM`.
     let first_command = entries.clone().find_map(Entry::name)?;
-    let is_distinctive = first_command.contains(|c: char| c == '_' || c.is_uppercase());
-    if !is_distinctive || !command_names::is_known(first_command) {
+    if !is_clearly_tool_command(first_command) {
         return None;
     }
 
     let length = session_length(entries.clone(), tool);
     Some(TypedSession { tool, launch, entries: entries.take(length).collect() })
+}
+
+/// Whether `name` can only be an SDK 3 command. Names such as `exit` and `sign` could be shell
+/// commands, so this requires an underscore or an uppercase letter, as in `loginHSM`.
+fn is_clearly_tool_command(name: &str) -> bool {
+    let is_distinctive = name.contains(|c: char| c == '_' || c.is_uppercase());
+    is_distinctive && command_names::is_known(name)
 }
 
 /// Counts the entries through the tool's exit or, without one, through the last command or answer.
