@@ -175,13 +175,13 @@ impl Wrapping {
             _ => None,
         };
 
+        let mechanism = wrap_mechanism(mode, &iv)?;
         // A cipher carries its own IV, and an empty IV means that the caller gave none.
-        let initialization_vector =
-            if cipher.is_some() || iv.is_empty() { None } else { Some(iv.clone()) };
+        let uses_iv = cipher.is_none() && !iv.is_empty();
         let how = WrapMechanism {
-            mechanism: wrap_mechanism(mode, &iv)?,
+            mechanism,
             hash: oaep.hash.map_or(wrap::Hash::Sha1, wrap::Hash::from),
-            initialization_vector,
+            initialization_vector: if uses_iv { Some(iv) } else { None },
             additional_data,
             tag_length,
         };
@@ -216,12 +216,13 @@ pub fn wrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 
     let wrap_request = WrapKey { key, wrapping_key, how, header: false };
     let wrapped = client.send(request("Cipher", Operation::Use), |admitted| {
-        Ok::<_, Error>(match &cipher {
+        let bytes = match &cipher {
             Some(cipher) => {
                 admitted.wrap_key_with_cipher(key, wrapping_key, cipher).into_result()?
             }
             None => admitted.wrap_key(&wrap_request).into_result()?.file,
-        })
+        };
+        Ok::<_, Error>(bytes)
     })?;
 
     // If the HSM generated an IV, it precedes the ciphertext.
@@ -242,13 +243,7 @@ pub fn unwrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let unwrapping_key = input.handle()?;
     let Wrapping { how, cipher } = Wrapping::read(input)?;
     let class = Class::from_number(input.byte()?).ok_or_else(malformed)?;
-    let key_type = match input.byte()? {
-        ML_DSA => {
-            let reason = "CloudHSM can't unwrap ML-DSA keys: generate the key pair in the HSM";
-            return Err(Error::other(reason));
-        }
-        number => KeyType::from_number(number).ok_or_else(malformed)?,
-    };
+    let key_type = unwrappable_key_type(input.byte()?)?;
     let wrapped = input.bytes()?.to_vec();
     let template = AttributeList::read(input)?.template(&client, class, key_type)?;
 
@@ -265,6 +260,14 @@ pub fn unwrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
         let handle = unwrapped.into_result()?;
         write_by_handle(&client, admitted, handle, output)
     })
+}
+
+fn unwrappable_key_type(number: u8) -> Result<KeyType> {
+    if number == ML_DSA {
+        let reason = "CloudHSM can't unwrap ML-DSA keys: generate the key pair in the HSM";
+        return Err(Error::other(reason));
+    }
+    KeyType::from_number(number).ok_or_else(malformed)
 }
 
 /// Rejects unwrapping with an all-zero IV on hsm2m.medium.

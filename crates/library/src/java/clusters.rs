@@ -232,23 +232,23 @@ impl OpenCluster {
         let session_losses = session.losses();
         let was_logged_out =
             session_losses != credentials.handled_losses && session.user().is_none();
-
-        if was_logged_out {
-            if self.is_deleted() {
-                let reason = "the cluster was deleted: create a new provider";
-                return Err(Error::new(ErrorKind::Internal, reason));
-            }
-
-            let ImplicitLogin { name, password, .. } = &*credentials;
-            if let Err(status) = session.log_in(LOGIN, LoginType::CryptoUser, name, password) {
-                if status.code == ReturnCode::LOGIN_FAILURE {
-                    // Discard the credentials, because retrying them would lock the user out.
-                    *saved_login = None;
-                }
-                return Err(status.into());
-            }
+        if !was_logged_out {
+            credentials.handled_losses = session_losses;
+            return Ok(());
+        }
+        if self.is_deleted() {
+            let reason = "the cluster was deleted: create a new provider";
+            return Err(Error::new(ErrorKind::Internal, reason));
         }
 
+        let ImplicitLogin { name, password, .. } = &*credentials;
+        if let Err(status) = session.log_in(LOGIN, LoginType::CryptoUser, name, password) {
+            if status.code == ReturnCode::LOGIN_FAILURE {
+                // Discard the credentials, because retrying them would lock the user out.
+                *saved_login = None;
+            }
+            return Err(status.into());
+        }
         credentials.handled_losses = session_losses;
         Ok(())
     }

@@ -270,12 +270,8 @@ pub fn secret_length(
     attributes: &AttributeList<'_>,
     key_type: KeyType,
 ) -> Result<u32> {
-    let bits = attributes.number(Attribute::ValueLength);
-    if bits.is_none() && key_type != KeyType::Des3 {
-        return Err(Error::incomplete("SIZE"));
-    }
-
-    let length = match bits {
+    let length = match attributes.number(Attribute::ValueLength) {
+        None if key_type != KeyType::Des3 => return Err(Error::incomplete("SIZE")),
         Some(bits) if bits.is_multiple_of(8) => bits / 8,
         // The client rejects a length of 0 with the valid sizes, or ignores it for Triple DES.
         _ => 0,

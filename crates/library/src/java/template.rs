@@ -107,21 +107,7 @@ impl<'a> AttributeList<'a> {
         for (number, value) in &self.0 {
             // Skip key components such as `VALUE`, which have no variant in `Attribute`.
             let Some(attribute) = Attribute::from_number(*number) else { continue };
-            let is_true = *value == [1];
-            match attribute {
-                Attribute::Token => template.token = is_true,
-                Attribute::Label => {
-                    let label = String::from_utf8_lossy(value);
-                    template.label =
-                        Label::new(&label).map_err(|_| Error::other("LABEL is too long"))?;
-                }
-                Attribute::Id => {
-                    template.id = KeyId::new(value).map_err(|_| Error::other("ID is too long"))?
-                }
-                // Any attribute can be passed here, because `booleans.with` ignores non-boolean
-                // ones.
-                _ => template.booleans = template.booleans.with(attribute, is_true),
-            }
+            set_attribute(&mut template, attribute, value)?;
         }
         Ok(template)
     }
@@ -138,6 +124,23 @@ impl<'a> AttributeList<'a> {
         }
         Ok(true)
     }
+}
+
+fn set_attribute(template: &mut KeyTemplate, attribute: Attribute, value: &[u8]) -> Result<()> {
+    let is_true = value == [1];
+    match attribute {
+        Attribute::Token => template.token = is_true,
+        Attribute::Label => {
+            let label = String::from_utf8_lossy(value);
+            template.label = Label::new(&label).map_err(|_| Error::other("LABEL is too long"))?;
+        }
+        Attribute::Id => {
+            template.id = KeyId::new(value).map_err(|_| Error::other("ID is too long"))?;
+        }
+        // Any attribute can be passed here, because `booleans.with` ignores non-boolean ones.
+        _ => template.booleans = template.booleans.with(attribute, is_true),
+    }
+    Ok(())
 }
 
 /// The attributes of a new key for which the program specifies none.
@@ -177,16 +180,21 @@ fn has_value(key: &Key, number: AttributeNumber, value: &[u8]) -> Result<bool> {
             value == [u8::from(key.booleans.has(attribute))]
         }
         // The remaining attributes have no variant in `Attribute`.
-        _ => match number {
-            EC_PARAMS => curve_of(key).is_some_and(|curve| curve_oid(curve) == value),
-            // An EC key stores its public point in `modulus`.
-            EC_POINT => key.key_type == KeyType::Ec && value == key.modulus,
-            PARAMETER_SET => {
-                let index = key.parameter_set().and_then(parameter_set_index);
-                index.is_some_and(|index| value == [index])
-            }
-            _ => return Err(Error::other("keys can't be searched by their secret values")),
-        },
+        _ => has_value_by_number(key, number, value)?,
+    })
+}
+
+/// Like [`has_value`], for the attributes that this module identifies by number.
+fn has_value_by_number(key: &Key, number: AttributeNumber, value: &[u8]) -> Result<bool> {
+    Ok(match number {
+        EC_PARAMS => curve_of(key).is_some_and(|curve| curve_oid(curve) == value),
+        // An EC key stores its public point in `modulus`.
+        EC_POINT => key.key_type == KeyType::Ec && value == key.modulus,
+        PARAMETER_SET => {
+            let index = key.parameter_set().and_then(parameter_set_index);
+            index.is_some_and(|index| value == [index])
+        }
+        _ => return Err(Error::other("keys can't be searched by their secret values")),
     })
 }
 

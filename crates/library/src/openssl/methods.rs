@@ -80,12 +80,14 @@ unsafe fn create(library: &SharedObject, generation: KeyGeneration) -> Result<Me
         // The three signing callbacks are set together, so pass the first two back unchanged.
         let mut sign = null_mut();
         let mut prepare = null_mut();
-        let mut sign_hash = None;
-        (functions.EC_KEY_METHOD_get_sign)(builtin_ec, &mut sign, &mut prepare, &mut sign_hash);
+        let mut builtin_sign_ec = None;
+        (functions.EC_KEY_METHOD_get_sign)(
+            builtin_ec, &mut sign, &mut prepare, &mut builtin_sign_ec,
+        );
         (functions.EC_KEY_METHOD_set_sign)(ec, sign, prepare, sign_ec);
 
-        let mut derive = None;
-        (functions.EC_KEY_METHOD_get_compute_key)(builtin_ec, &mut derive);
+        let mut builtin_derive_ec = None;
+        (functions.EC_KEY_METHOD_get_compute_key)(builtin_ec, &mut builtin_derive_ec);
         (functions.EC_KEY_METHOD_set_compute_key)(ec, derive_ec);
 
         Ok(Methods {
@@ -95,8 +97,8 @@ unsafe fn create(library: &SharedObject, generation: KeyGeneration) -> Result<Me
                 .ok_or(LoadError::Failed)?,
             builtin_decrypt_rsa: (functions.RSA_meth_get_priv_dec)(builtin_rsa)
                 .ok_or(LoadError::Failed)?,
-            builtin_sign_ec: sign_hash.ok_or(LoadError::Failed)?,
-            builtin_derive_ec: derive.ok_or(LoadError::Failed)?,
+            builtin_sign_ec: builtin_sign_ec.ok_or(LoadError::Failed)?,
+            builtin_derive_ec: builtin_derive_ec.ok_or(LoadError::Failed)?,
         })
     }
 }

@@ -339,20 +339,25 @@ impl KeyReference {
         let key = answer.into_result().map_err(lookup_error)?;
 
         if key.class != Class::Private || key.modulus != self.public {
-            let command = match loaded_product().library {
-                Library::Aws3 | Library::Azure => "getCaviumPrivKey",
-                _ => "cloudhsm-cli key generate-file",
-            };
-            let reason = format!(
-                "the reference PEM belongs to another key, possibly in another cluster: regenerate \
-                 it with {command}"
-            );
-            return Err(Error::new(CKR_KEY_HANDLE_INVALID, reason));
+            return Err(other_key_error());
         }
 
         client.check_availability(key.token, &status)?;
         Ok(key)
     }
+}
+
+/// The error for a reference PEM whose handle belongs to a different key.
+fn other_key_error() -> Error {
+    let command = match loaded_product().library {
+        Library::Aws3 | Library::Azure => "getCaviumPrivKey",
+        _ => "cloudhsm-cli key generate-file",
+    };
+    let reason = format!(
+        "the reference PEM belongs to another key, possibly in another cluster: regenerate \
+         it with {command}"
+    );
+    Error::new(CKR_KEY_HANDLE_INVALID, reason)
 }
 
 /// Converts a failed key lookup to an error, listing the likely causes if the key wasn't found.

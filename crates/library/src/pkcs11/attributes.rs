@@ -39,12 +39,14 @@ pub fn read(
         let mut secrets = SecretValues::new(&key);
         let mut values = Vec::new();
         for &(attribute, capacity) in attributes {
-            let mut value = objects::read(call.token.rules, &key, attribute);
-            // `Secret` is a placeholder for key material, which the HSM may refuse to export.
-            if matches!(value, Ok(AttributeData::Secret)) {
-                let exported = secrets.read(request, attribute, capacity)?;
-                value = exported.map(AttributeData::Known).ok_or(CKR_ATTRIBUTE_SENSITIVE);
-            }
+            let value = match objects::read(call.token.rules, &key, attribute) {
+                // `Secret` is a placeholder for key material, which the HSM may refuse to export.
+                Ok(AttributeData::Secret) => match secrets.read(request, attribute, capacity)? {
+                    Some(bytes) => Ok(AttributeData::Known(bytes)),
+                    None => Err(CKR_ATTRIBUTE_SENSITIVE),
+                },
+                other => other,
+            };
             values.push(value);
         }
         Ok(values)

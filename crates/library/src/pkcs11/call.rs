@@ -83,7 +83,17 @@ impl Call<'_> {
 
     /// Logs a warning if another key of the same class has the new key's `CKA_ID`.
     fn warn_of_duplicate_id(self, new_key: Handle) {
-        let is_duplicate = self.token.with(|session| {
+        let is_duplicate = self.has_duplicate_id(new_key);
+
+        // If the search for duplicates failed, skip the warning. The key has already been created,
+        // so the call must succeed.
+        if is_duplicate.unwrap_or(false) {
+            FRONTEND.log.warn(&"another key has the same CKA_ID, which hsm1.medium would reject");
+        }
+    }
+
+    fn has_duplicate_id(self, new_key: Handle) -> Result<bool> {
+        self.token.with(|session| {
             let request = session.begin_without_fault();
             let key = request.describe_key(new_key).into_result()?;
             let id = key.id.as_bytes();
@@ -98,13 +108,7 @@ impl Call<'_> {
             };
             // The new key itself is one of the results.
             Ok(request.find_key(&filter).into_result()?.len() > 1)
-        });
-
-        // If the search for duplicates failed, skip the warning. The key has already been created,
-        // so the call must succeed.
-        if is_duplicate.unwrap_or(false) {
-            FRONTEND.log.warn(&"another key has the same CKA_ID, which hsm1.medium would reject");
-        }
+        })
     }
 
     /// Checks that the session may create, modify or delete a token object or a session object.

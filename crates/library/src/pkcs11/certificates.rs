@@ -232,15 +232,22 @@ pub fn attributes_to_store<'a>(
         row.check(rules, class, entry)?;
 
         if row.is_stored(rules, class, entry) {
-            // Normalize a boolean to `CK_TRUE` or `CK_FALSE`.
-            let value =
-                if row.is_boolean() { template::boolean(entry.boolean()?) } else { entry.value };
-            // Every attribute that has a row fits in 32 bits.
-            let attribute = u32::try_from(entry.attribute).unwrap_or(u32::MAX);
-            attributes.push((attribute, value));
+            attributes.push(stored_form(row, entry)?);
         }
     }
     Ok(attributes)
+}
+
+/// The attribute number and value to store for `entry`.
+fn stored_form<'a>(
+    row: &ObjectAttributeRow,
+    entry: &TemplateAttribute<'a>,
+) -> Result<(u32, &'a [u8])> {
+    // Normalize a boolean to `CK_TRUE` or `CK_FALSE`.
+    let value = if row.is_boolean() { template::boolean(entry.boolean()?) } else { entry.value };
+    // Every attribute that has a row fits in 32 bits.
+    let attribute = u32::try_from(entry.attribute).unwrap_or(u32::MAX);
+    Ok((attribute, value))
 }
 
 impl ObjectAttributeRow {

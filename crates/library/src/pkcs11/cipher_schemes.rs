@@ -45,19 +45,21 @@ pub fn cipher_scheme(
             let (additional_data, tag_length) = cloudhsm_gcm(mechanism)?;
             CipherScheme::GcmWithVector { additional_data, tag_length }
         }
-        CipherMode::RsaOaep => {
-            let Parameter::Oaep(oaep) = &mechanism.parameter else {
-                return Err(invalid("the parameter must be a CK_RSA_PKCS_OAEP_PARAMS"));
-            };
-            let label = oaep.label.unwrap_or_default().to_vec();
-            CipherScheme::RsaOaep { hash: oaep_hash(token.rules, oaep)?, label }
-        }
+        CipherMode::RsaOaep => oaep_scheme(token.rules, &mechanism.parameter)?,
         CipherMode::RsaPkcs1 => CipherScheme::RsaPkcs1,
         CipherMode::RsaBlock => CipherScheme::RsaBlock,
         CipherMode::KeyWrap => {
             CipherScheme::KeyWrap(wrap_mechanism(token, mechanism, row, direction)?.mechanism)
         }
     })
+}
+
+fn oaep_scheme(rules: &Rules, parameter: &Parameter<'_>) -> Result<CipherScheme> {
+    let Parameter::Oaep(oaep) = parameter else {
+        return Err(invalid("the parameter must be a CK_RSA_PKCS_OAEP_PARAMS"));
+    };
+    let label = oaep.label.unwrap_or_default().to_vec();
+    Ok(CipherScheme::RsaOaep { hash: oaep_hash(rules, oaep)?, label })
 }
 
 /// Parses a `CK_AES_CTR_PARAMS`: the counter's width in bits, then the initial counter block.

@@ -36,23 +36,33 @@ pub fn set(key: &mut KeyTemplate, attribute: CK_ATTRIBUTE_TYPE, value: &[u8]) {
 /// Validates a template attribute and sets it on `key`.
 pub fn apply(key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()> {
     let TemplateAttribute { attribute, value, .. } = *entry;
+    // A default value needn't be stored. The key can't have another value stored, because
+    // `check_change` forbids going back to the default.
+    if has_default_value(entry)? {
+        return Ok(());
+    }
+
     match attribute {
-        // The next two arms match the default values, which needn't be stored. The key can't have
-        // another value stored, because `check_change` forbids going back to the default.
-        CKA_COPYABLE if entry.boolean()? => {}
-        CKA_ALWAYS_AUTHENTICATE if !entry.boolean()? => {}
         CKA_ALWAYS_AUTHENTICATE | CKA_COPYABLE | CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER => {
             set(key, attribute, &[entry.boolean()?.into()]);
         }
         CKA_START_DATE | CKA_END_DATE if !is_date(value) => {
             return Err(entry.invalid("empty, or a CK_DATE such as 20301231"));
         }
-        // An empty list allows every mechanism.
-        CKA_ALLOWED_MECHANISMS if value.is_empty() => {}
         _ if value.len() > MAX_LENGTH => return Err(entry.invalid("no longer than 32 KiB")),
         _ => set(key, attribute, value),
     }
     Ok(())
+}
+
+fn has_default_value(entry: &TemplateAttribute<'_>) -> Result<bool> {
+    Ok(match entry.attribute {
+        CKA_COPYABLE => entry.boolean()?,
+        CKA_ALWAYS_AUTHENTICATE => !entry.boolean()?,
+        // An empty list allows every mechanism.
+        CKA_ALLOWED_MECHANISMS => entry.value.is_empty(),
+        _ => false,
+    })
 }
 
 /// Checks that changing an extra attribute doesn't lift a restriction on `key`, e.g. by turning off

@@ -59,10 +59,14 @@ pub fn write_result(function: &str, code: CK_RV, reason: &str) {
     } else {
         String::new()
     };
-    let name = match u32::try_from(code).ok().and_then(cryptoki::code_name) {
-        Some(name) => name.to_owned(),
-        None => format!("{code:#x}"),
-    };
+    let name = name_or_number(code);
     let separator = if reason.is_empty() { "" } else { ": " };
     FRONTEND.log.write(level, &format_args!("{function}{failure}: {name}{separator}{reason}"));
+}
+
+fn name_or_number(code: CK_RV) -> String {
+    match u32::try_from(code).ok().and_then(cryptoki::code_name) {
+        Some(name) => name.to_owned(),
+        None => format!("{code:#x}"),
+    }
 }

@@ -107,30 +107,31 @@ pub fn generate_pair(
         _ => return Err(cannot_generate("key pairs")),
     };
 
-    let public_key =
+    let public_attributes =
         template::read(call.token.rules, Access::Generate, kinds.public, public_template)?;
-    let mut private_key =
+    let mut private_attributes =
         template::read(call.token.rules, Access::Generate, kinds.private, private_template)?;
     implied_attributes::check_generation(public_template)?;
     implied_attributes::check_generation(private_template)?;
-    call.check_new(&public_key)?;
-    call.check_new(&private_key)?;
+    call.check_new(&public_attributes)?;
+    call.check_new(&private_attributes)?;
 
     let algorithm = if kinds.private.is_edwards() {
         call.token.client.check_curve(&ED25519)?;
         // The curve is specified in the public key's template.
-        edwards::set_standard_form(&mut private_key, public_template)?;
+        edwards::set_standard_form(&mut private_attributes, public_template)?;
         PairKind::Ec(&ED25519)
     } else {
         pair_kind(call.token, public_template)?
     };
 
     let pair = call.update(Operation::Create, |request| {
-        Ok(request.generate_key_pair(algorithm, &public_key, &private_key).into_result()?)
+        let answer = request.generate_key_pair(algorithm, &public_attributes, &private_attributes);
+        Ok(answer.into_result()?)
     })?;
     Ok(PairHandles {
-        public: call.register_new_key(session_keys, pair.public, public_key.token),
-        private: call.register_new_key(session_keys, pair.private, private_key.token),
+        public: call.register_new_key(session_keys, pair.public, public_attributes.token),
+        private: call.register_new_key(session_keys, pair.private, private_attributes.token),
     })
 }
 

@@ -288,16 +288,17 @@ impl Rules {
 
     /// Checks the length of a message that is hashed in a single-part call.
     pub fn check_single_part(&self, hash: Hash, message: &[u8]) -> Result<()> {
-        match self.single_part_limits.iter().find(|(function, _)| *function == hash) {
-            Some((_, limit)) if message.len() > *limit => {
-                let reason = format!(
-                    "this mechanism accepts at most {limit} bytes in a single-part call: pass \
-                     longer data to C_DigestUpdate, C_SignUpdate or C_VerifyUpdate"
-                );
-                Err(Error::new(CKR_DATA_LEN_RANGE, reason))
-            }
-            _ => Ok(()),
+        let entry = self.single_part_limits.iter().find(|(function, _)| *function == hash);
+        let Some(&(_, limit)) = entry else { return Ok(()) };
+        if message.len() <= limit {
+            return Ok(());
         }
+
+        let reason = format!(
+            "this mechanism accepts at most {limit} bytes in a single-part call: pass longer data \
+             to C_DigestUpdate, C_SignUpdate or C_VerifyUpdate"
+        );
+        Err(Error::new(CKR_DATA_LEN_RANGE, reason))
     }
 
     /// Returns the key type to use for a template's `CKA_KEY_TYPE`. In standard mode

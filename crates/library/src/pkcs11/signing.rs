@@ -174,14 +174,17 @@ impl SignOperation {
         self.has_parts = true;
         if let Some((_, hasher)) = &mut self.hasher {
             hasher.update(part);
-        } else if self.input_lengths.contains(&self.data.len().saturating_add(part.len())) {
-            self.data.extend_from_slice(part);
-        } else {
+            return Ok(());
+        }
+
+        let total_length = self.data.len().saturating_add(part.len());
+        if !self.input_lengths.contains(&total_length) {
             let min = self.input_lengths.start();
             let max = self.input_lengths.end();
             let reason = format!("this mechanism signs {min} to {max} bytes");
             return Err(Error::new(CKR_DATA_LEN_RANGE, reason));
         }
+        self.data.extend_from_slice(part);
         Ok(())
     }
 

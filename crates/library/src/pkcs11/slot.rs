@@ -234,12 +234,7 @@ impl Slot {
         if were_sessions_lost {
             // A cleanup error must not hide why the call failed.
             let _ = self.close_lost_sessions();
-            return match result {
-                Ok(()) if MUTATING_FUNCTIONS.contains(&function) => Ok(()),
-                // The call that triggered the fault reports the fault's own code.
-                Err(error) if error.is_injected => Err(error),
-                _ => Err(Error::CKR_SESSION_HANDLE_INVALID),
-            };
+            return result_after_session_loss(function, result);
         }
 
         // This code may mean that the user was deleted while logged in.
@@ -458,6 +453,16 @@ impl Slot {
             return Ok(());
         }
         Err(Error::new(CKR_FUNCTION_NOT_SUPPORTED, self.token.rules.hints.change_passwords))
+    }
+}
+
+/// What `function` reports if an injected fault closed all sessions while it ran.
+fn result_after_session_loss(function: &'static str, result: Result<()>) -> Result<()> {
+    match result {
+        Ok(()) if MUTATING_FUNCTIONS.contains(&function) => Ok(()),
+        // The call that triggered the fault reports the fault's own code.
+        Err(error) if error.is_injected => Err(error),
+        _ => Err(Error::CKR_SESSION_HANDLE_INVALID),
     }
 }
 

@@ -271,24 +271,33 @@ fn check_change(token: &Token, object: &StoredCertificate, changes: &[(u32, &[u8
     for (attribute, value) in changes {
         let attribute = CK_ATTRIBUTE_TYPE::from(*attribute);
         let becomes_true = *value == [CK_TRUE];
-        let violated_rule = match attribute {
-            // Allow this for Azure: Microsoft's sample code sets `CKA_TOKEN` to false on a stored
-            // certificate, which remains a token object.
-            CKA_TOKEN if token.rules.is_azure && !is_session_object(object.handle) => continue,
-            CKA_TOKEN | CKA_PRIVATE if becomes_true != is_set(object, attribute) => {
-                "can be set only when an object is created or copied"
-            }
-            CKA_COPYABLE
-                if becomes_true && stored_value(object, attribute) == Some(&[CK_FALSE]) =>
-            {
-                "can only be made more restrictive"
-            }
-            _ => continue,
-        };
-        let reason = format!("{} {violated_rule}", attribute_names::name(attribute));
-        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+        if let Some(rule) = violated_rule(token, object, attribute, becomes_true) {
+            let reason = format!("{} {rule}", attribute_names::name(attribute));
+            return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+        }
     }
     Ok(())
+}
+
+/// The rule that forbids this change, if any, worded to follow the attribute's name.
+fn violated_rule(
+    token: &Token,
+    object: &StoredCertificate,
+    attribute: CK_ATTRIBUTE_TYPE,
+    becomes_true: bool,
+) -> Option<&'static str> {
+    match attribute {
+        // Allow this for Azure: Microsoft's sample code sets `CKA_TOKEN` to false on a stored
+        // certificate, which remains a token object.
+        CKA_TOKEN if token.rules.is_azure && !is_session_object(object.handle) => None,
+        CKA_TOKEN | CKA_PRIVATE if becomes_true != is_set(object, attribute) => {
+            Some("can be set only when an object is created or copied")
+        }
+        CKA_COPYABLE if becomes_true && stored_value(object, attribute) == Some(&[CK_FALSE]) => {
+            Some("can only be made more restrictive")
+        }
+        _ => None,
+    }
 }
 
 /// Deletes a certificate or a data object.

@@ -94,20 +94,31 @@ pub fn read(
         edwards::set_standard_form(&mut key, template)?;
     }
 
-    // Some libraries accept a "recover" attribute only if it equals its ordinary counterpart.
-    for (recover, usage) in [(CKA_SIGN_RECOVER, CKA_SIGN), (CKA_VERIFY_RECOVER, CKA_VERIFY)] {
-        if let Some(entry) = find(template, recover)
-            && rules.symbol(access, kind, recover) == symbol::SAME_AS_USAGE
-        {
-            check_same_value(&key, entry, usage)?;
-        }
-    }
+    check_recover_attributes(rules, access, kind, template, &key)?;
     if let Some(entry) = find(template, CKA_ALWAYS_AUTHENTICATE)
         && entry.boolean()?
     {
         check_can_require_pin(&key)?;
     }
     Ok(key)
+}
+
+/// Some libraries accept a "recover" attribute only if it equals its ordinary counterpart.
+fn check_recover_attributes(
+    rules: &Rules,
+    access: Access,
+    kind: KeyKind,
+    template: &[TemplateAttribute<'_>],
+    key: &KeyTemplate,
+) -> Result<()> {
+    for (recover, usage) in [(CKA_SIGN_RECOVER, CKA_SIGN), (CKA_VERIFY_RECOVER, CKA_VERIFY)] {
+        if let Some(entry) = find(template, recover)
+            && rules.symbol(access, kind, recover) == symbol::SAME_AS_USAGE
+        {
+            check_same_value(key, entry, usage)?;
+        }
+    }
+    Ok(())
 }
 
 /// Checks that a template has a required attribute.
@@ -164,12 +175,7 @@ pub fn change(
 ) -> Result<KeyTemplate> {
     check_edit(rules, key, template, edit)?;
 
-    // Start from the key's current attributes.
-    let mut changed = KeyTemplate::new(key.booleans);
-    changed.token = key.token;
-    changed.modifiable = key.is_modifiable();
-    changed.label = key.label.clone();
-    changed.id = key.id.clone();
+    let mut changed = current_attributes(key);
     for entry in template {
         extra_attributes::check_change(key, entry)?;
         apply(rules, &mut changed, entry)?;
@@ -189,6 +195,15 @@ pub fn change(
         check_can_require_pin(&changed)?;
     }
     Ok(changed)
+}
+
+fn current_attributes(key: &Key) -> KeyTemplate {
+    let mut attributes = KeyTemplate::new(key.booleans);
+    attributes.token = key.token;
+    attributes.modifiable = key.is_modifiable();
+    attributes.label = key.label.clone();
+    attributes.id = key.id.clone();
+    attributes
 }
 
 /// Checks that `key` may be edited, and that `template` has only attributes that the edit may set.

@@ -68,12 +68,6 @@ impl Token {
         let guest_session =
             if rules.is_standard { Some(Mutex::new(open_guest_session(&client)?)) } else { None };
 
-        // A library that lacks `CKM_AES_KEY_WRAP` can be configured to use Client SDK 3's.
-        let mut key_wraps = rules.key_wraps;
-        if key_wraps.is_none() && settings.key_wrap_mapping == Some(true) {
-            key_wraps = Some(SDK_3_KEY_WRAPS);
-        }
-
         let id = client.cluster_id.as_deref().unwrap_or("kmu");
         Ok(Self {
             serial: id.strip_prefix("cluster-").unwrap_or(id).to_owned(),
@@ -82,7 +76,7 @@ impl Token {
             // ECDH without a KDF exposes the raw shared secret. AWS's libraries allow that only if
             // `ecdh_without_kdf` is set.
             reveals_shared_secrets: !rules.is_aws() || settings.ecdh_without_kdf == Some(true),
-            key_wraps,
+            key_wraps: key_wraps(rules, settings),
             objects: Mutex::new(ObjectHandles::new(last_handle, rules.uses_hsm_handles)),
             certificates: Mutex::default(),
             client,
@@ -317,6 +311,14 @@ impl Token {
 
         Ok(session.sync().map_err(kmu_client::Error::from)?)
     }
+}
+
+fn key_wraps(rules: &Rules, settings: Clients) -> Option<KeyWraps> {
+    // A library that lacks `CKM_AES_KEY_WRAP` can be configured to use Client SDK 3's.
+    if rules.key_wraps.is_none() && settings.key_wrap_mapping == Some(true) {
+        return Some(SDK_3_KEY_WRAPS);
+    }
+    rules.key_wraps
 }
 
 fn stores_certificates(rules: &Rules, settings: Clients) -> bool {

@@ -58,10 +58,7 @@ pub fn wrap_key(
     handles: WrapHandles,
     capacity: Option<usize>,
 ) -> Result<(BufferOutput, Option<Vec<u8>>)> {
-    // The hash identifies a repetition of the same call.
-    let mut hasher = DefaultHasher::new();
-    (mechanism.number, &mechanism.parameter, handles).hash(&mut hasher);
-    let request_hash = hasher.finish();
+    let request_hash = hash_request(mechanism, handles);
 
     let wrapped = match pending.take() {
         Some(saved) if saved.can_answer(call.token, request_hash) => saved,
@@ -74,6 +71,13 @@ pub fn wrap_key(
         return Ok((BufferOutput::RequiredLength(needed), None));
     }
     Ok((BufferOutput::Data(wrapped.bytes), wrapped.iv))
+}
+
+/// A hash that identifies a repetition of the same call.
+fn hash_request(mechanism: &RequestedMechanism<'_>, handles: WrapHandles) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    (mechanism.number, &mechanism.parameter, handles).hash(&mut hasher);
+    hasher.finish()
 }
 
 impl PendingWrap {
