@@ -68,8 +68,8 @@ pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), FileErr
 
 /// Replaces each placeholder server address with `address`.
 pub fn fill_address(content: &mut Value, address: &str) {
-    let clusters = content.get_mut("clusters").and_then(Value::as_array_mut);
-    for cluster in clusters.into_iter().flatten() {
+    let Some(Value::Array(clusters)) = content.get_mut("clusters") else { return };
+    for cluster in clusters {
         let Some(Value::Array(servers)) = cluster.pointer_mut("/cluster/servers") else { continue };
         for server in servers {
             if server["hostname"] == NO_ADDRESS {

@@ -138,11 +138,7 @@ impl ClientOption {
         let text = || arguments.try_get_one::<String>(self.name).ok()?.cloned();
         match self.kind {
             // Store an absolute path, because clients may run in any directory.
-            File => text().map(|file| match std::path::absolute(&file) {
-                Ok(path) => path.to_string_lossy().into(),
-                // The path is empty, or the working directory is gone, so store it as given.
-                Err(_) => file.into(),
-            }),
+            File => text().map(absolute_path),
             Any(_) | Id => text().map(Value::from),
             OneOf(..) => text().map(|word| word.to_lowercase().into()),
             Flag(value) => match arguments.try_get_one::<bool>(self.name) {
@@ -150,5 +146,13 @@ impl ClientOption {
                 _ => None,
             },
         }
+    }
+}
+
+fn absolute_path(file: String) -> Value {
+    match std::path::absolute(&file) {
+        Ok(path) => path.to_string_lossy().into(),
+        // The path is empty, or the working directory is gone, so store it as given.
+        Err(_) => file.into(),
     }
 }

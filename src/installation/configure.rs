@@ -117,11 +117,17 @@ pub fn run(words: &[OsString]) -> Result<(), ToolError> {
 
     let directory = configuration_directory().ok_or(ToolError::NoConfigurationDirectory)?;
     let _lock = manifest::lock(&directory)?;
+    let report = perform(&task, &directory)?;
+    print(&report).map_err(ToolError::Output)
+}
+
+/// Edits the configuration files in `directory`, and returns the report to print.
+fn perform(task: &Task, directory: &Path) -> Result<String, ToolError> {
     let client_file = directory.join(DAEMON_FILE);
     let mgmt_util_file = directory.join(config_file::NAME);
 
     let update_message = |file: &Path| format!("Updating server config in {}\n", file.display());
-    let report = match &task {
+    let report = match task {
         Task::SetCertificate { private_key, certificate } => {
             set_client_certificate(&client_file, &mgmt_util_file, private_key, certificate)?;
             update_message(&client_file) + &update_message(&mgmt_util_file)
@@ -129,7 +135,7 @@ pub fn run(words: &[OsString]) -> Result<(), ToolError> {
         Task::SetAddress(address) => {
             set_field(&client_file, "/server", "hostname", address.as_str().into())?;
             set_field(&mgmt_util_file, TOP_LEVEL, "servers", json!([server(address)]))?;
-            configure_client::share_address(&directory, address)?;
+            configure_client::share_address(directory, address)?;
             update_message(&client_file) + &update_message(&mgmt_util_file)
         }
         Task::ListServers { first_address: Some(address) } => {
@@ -143,7 +149,7 @@ pub fn run(words: &[OsString]) -> Result<(), ToolError> {
             format!("Updating '{}' from cluster state\n", mgmt_util_file.display())
         }
     };
-    print(&report).map_err(ToolError::Output)
+    Ok(report)
 }
 
 /// Writes the paths of the TLS client certificate and its private key to both configuration files.

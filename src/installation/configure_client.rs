@@ -83,22 +83,6 @@ impl ConfigureTool {
             .value_name("HSM ENI IP")
             .conflicts_with(CLUSTER_ID)
             .help("IP addresses of the HSMs");
-        let add = Command::new("add-cluster")
-            .about("Add a cluster")
-            .args(
-                self.options()
-                    .filter(|option| option.object == CLUSTER)
-                    .map(ClientOption::argument),
-            )
-            .mut_arg(CLUSTER_ID, |id| id.required(true));
-        let remove = Command::new("remove-cluster")
-            .about("Remove a cluster from the configuration; its keys are kept")
-            .args(
-                self.options()
-                    .filter(|option| option.name == CLUSTER_ID)
-                    .map(ClientOption::argument),
-            )
-            .mut_arg(CLUSTER_ID, |id| id.required(true));
 
         let tool = Command::new(self.name)
             .about(self.about)
@@ -109,7 +93,7 @@ impl ConfigureTool {
             .disable_help_subcommand(true)
             .arg(addresses)
             .args(self.options().map(ClientOption::argument))
-            .subcommands([add, remove]);
+            .subcommands(self.subcommands());
         if !self.is_for_libraries {
             return tool;
         }
@@ -118,6 +102,21 @@ impl ConfigureTool {
         let version = Arg::new("version").short('V').short_alias('v').long("version");
         let version = version.action(ArgAction::Version).help("Print version");
         tool.version(env!("CARGO_PKG_VERSION")).disable_version_flag(true).arg(version)
+    }
+
+    fn subcommands(&self) -> [Command; 2] {
+        let cluster_options = self.options().filter(|option| option.object == CLUSTER);
+        let add = Command::new("add-cluster")
+            .about("Add a cluster")
+            .args(cluster_options.map(ClientOption::argument))
+            .mut_arg(CLUSTER_ID, |id| id.required(true));
+
+        let id_option = self.options().filter(|option| option.name == CLUSTER_ID);
+        let remove = Command::new("remove-cluster")
+            .about("Remove a cluster from the configuration; its keys are kept")
+            .args(id_option.map(ClientOption::argument))
+            .mut_arg(CLUSTER_ID, |id| id.required(true));
+        [add, remove]
     }
 
     fn options(&self) -> impl Iterator<Item = &'static ClientOption> {

@@ -274,13 +274,7 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
     refuse_links(root, &layout, manifest.names())?;
 
     let Removal { mut report, all_removed } = remove_files(&prefix, &manifest, manifest.names())?;
-    for link in openssl::links(root, layout.prefix, layout.library()) {
-        if link.exists() {
-            link.remove(root).map_err(failed(&link.path))?;
-            // Writing to a `String` can't fail.
-            let _ = writeln!(report, "removed {}", link.path.display());
-        }
-    }
+    report += &remove_openssl_links(root, &layout)?;
 
     if all_removed {
         fs::remove_file(&manifest_path).map_err(failed(&manifest_path))?;
@@ -293,6 +287,19 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
         );
     }
     remove_empty_directories(&prefix, &layout);
+    Ok(report)
+}
+
+/// Deletes the links that [`link_for_openssl`] created, and returns a report.
+fn remove_openssl_links(root: &Path, layout: &Layout) -> Result<String, Error> {
+    let mut report = String::new();
+    for link in openssl::links(root, layout.prefix, layout.library()) {
+        if link.exists() {
+            link.remove(root).map_err(failed(&link.path))?;
+            // Writing to a `String` can't fail.
+            let _ = writeln!(report, "removed {}", link.path.display());
+        }
+    }
     Ok(report)
 }
 
