@@ -34,27 +34,38 @@ pub fn print(
     let settings = read_settings(options).map_err(Error::Refused)?;
     let original_database = database_identity(options);
 
-    let mut reader = Reader::default();
     if follows {
-        loop {
-            let mut page = EventPage::on_stdout(format, hsm);
-            page.add_unread(&mut reader, store)?;
-            page.end_unless_empty()?;
-            wait_for_events(options, original_database)?;
-        }
+        return follow(store, options, hsm, format, original_database);
     }
 
     let mut page = EventPage::on_stdout(format, hsm);
-    page.add_unread(&mut reader, store)?;
+    page.add_unread(&mut Reader::default(), store)?;
 
     // An HSM that isn't in the settings is valid if it has events: it may have been removed.
     if let Some(id) = hsm
-        && page.events == 0
+        && page.event_count == 0
         && !settings.nodes.iter().any(|node| node.id == id)
     {
         return Err(Error::UnknownHsm(id));
     }
     Ok(page.end()?)
+}
+
+/// Prints a page for each batch of new events. Returns only with an error.
+fn follow(
+    store: &Store,
+    options: &Options,
+    hsm: Option<NodeId>,
+    format: Format,
+    original_database: Option<(u64, u64)>,
+) -> Result<(), Error> {
+    let mut reader = Reader::default();
+    loop {
+        let mut page = EventPage::on_stdout(format, hsm);
+        page.add_unread(&mut reader, store)?;
+        page.end_unless_empty()?;
+        wait_for_events(options, original_database)?;
+    }
 }
 
 /// Sleeps between two reads of the log. Fails if the output is closed or the cluster was deleted.
@@ -92,12 +103,12 @@ struct EventPage {
     output: BufWriter<io::StdoutLock<'static>>,
     format: Format,
     hsm: Option<NodeId>,
-    events: u64,
+    event_count: u64,
 }
 
 impl EventPage {
     fn on_stdout(format: Format, hsm: Option<NodeId>) -> Self {
-        Self { output: BufWriter::new(io::stdout().lock()), format, hsm, events: 0 }
+        Self { output: BufWriter::new(io::stdout().lock()), format, hsm, event_count: 0 }
     }
 
     /// Writes the events that `reader` hasn't returned yet.
@@ -125,7 +136,7 @@ impl EventPage {
             Format::Text => self.write_text(event)?,
             Format::Json => self.write_json(event)?,
         }
-        self.events += 1;
+        self.event_count += 1;
         Ok(())
     }
 
@@ -150,7 +161,7 @@ impl EventPage {
         });
 
         // The first event opens the list, and `end` closes it.
-        let before = if self.events == 0 { "{\"events\":[" } else { "," };
+        let before = if self.event_count == 0 { "{\"events\":[" } else { "," };
         write!(self.output, "{before}{}", escape_json(&object.to_string()))
     }
 
@@ -158,7 +169,7 @@ impl EventPage {
     /// `events` list.
     fn end(mut self) -> io::Result<()> {
         if self.format == Format::Json {
-            if self.events > 0 {
+            if self.event_count > 0 {
                 writeln!(self.output, "],\"searchedLogStreams\":[]}}")?;
             } else {
                 writeln!(self.output, "{{\"events\":[],\"searchedLogStreams\":[]}}")?;
@@ -168,6 +179,6 @@ impl EventPage {
     }
 
     fn end_unless_empty(self) -> io::Result<()> {
-        if self.events == 0 { Ok(()) } else { self.end() }
+        if self.event_count == 0 { Ok(()) } else { self.end() }
     }
 }

@@ -221,13 +221,7 @@ fn initialize(
     }
 
     if let Some(hsm_type) = hsm_type {
-        // Use default settings, because the configured ones might make the cluster unreachable.
-        // Don't pass the seed: opening with one increments the cluster's run counter, which would
-        // change the keys that later seeded runs generate.
-        let reachable = Settings { users: Vec::new(), ..Settings::default() };
-        let cluster = Cluster::open(reachable, store, Clock::System, None)?;
-        cluster.set_hsm_type(hsm_type)?;
-        cluster.session()?.sync()?;
+        store_hsm_type(store, hsm_type)?;
     }
 
     warn_of_risks(location, &published_users(settings), warn);
@@ -236,6 +230,17 @@ fn initialize(
         settings.nodes.len(),
         settings.users.len(),
     ))
+}
+
+fn store_hsm_type(store: Store, hsm_type: HsmType) -> Result<(), Error> {
+    // Use default settings, because the configured ones might make the cluster unreachable.
+    // Don't pass the seed: opening with one increments the cluster's run counter, which would
+    // change the keys that later seeded runs generate.
+    let reachable = Settings { users: Vec::new(), ..Settings::default() };
+    let cluster = Cluster::open(reachable, store, Clock::System, None)?;
+    cluster.set_hsm_type(hsm_type)?;
+    cluster.session()?.sync()?;
+    Ok(())
 }
 
 /// Opens an existing cluster's store.
