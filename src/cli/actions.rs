@@ -29,17 +29,21 @@ pub fn check_options(cli: &Cli) -> io::Result<Option<Exit>> {
         return replay_failed(cli, error).map(Some);
     }
 
-    let (reason, exit) = if let Some(reason) = cli.fault_option_error() {
-        (reason, Exit::startup_failure(&cli.mode()))
-    } else if let Some(reason) = cli.login_option_error() {
-        (reason, Exit::Shell(Ended::Refused))
-    } else {
-        return Ok(None);
-    };
+    if let Some(reason) = cli.fault_option_error() {
+        let exit = Exit::startup_failure(&cli.mode());
+        reject_option(cli, &reason);
+        return Ok(Some(exit));
+    }
+    if let Some(reason) = cli.login_option_error() {
+        reject_option(cli, &reason);
+        return Ok(Some(Exit::Shell(Ended::Refused)));
+    }
+    Ok(None)
+}
 
+fn reject_option(cli: &Cli, reason: &str) {
     note_rejection();
     fail(cli, &reason);
-    Ok(Some(exit))
 }
 
 /// Runs the client tool that the arguments select, and records it for `kmu record`.

@@ -187,18 +187,22 @@ fn without_unused_options(kmu: Command) -> Command {
     let globals: Vec<_> =
         kmu.get_arguments().filter(|option| option.is_global_set()).cloned().collect();
     kmu.mut_subcommands(|subcommand| {
-        let used: &[&str] = match subcommand.get_name() {
-            "cluster" => &["cluster", "profile", "state", "output"],
-            "record" => &["cluster", "profile", "dialect", "state"],
-            "replay" => &["cluster", "profile", "dialect", "output"],
-            "run" | "sweep" => &["cluster", "profile", "dialect", "output"],
-            "translate" => &["cluster"],
-            _ => &[],
-        };
+        let used = global_options_used_by(subcommand.get_name());
         let unused = globals.iter().filter(|option| !used.contains(&option.get_id().as_str()));
         // A subcommand's own, hidden copy of an option takes the place of the global one.
         subcommand.args(unused.map(|option| option.clone().hide(true)))
     })
+}
+
+fn global_options_used_by(subcommand: &str) -> &'static [&'static str] {
+    match subcommand {
+        "cluster" => &["cluster", "profile", "state", "output"],
+        "record" => &["cluster", "profile", "dialect", "state"],
+        "replay" => &["cluster", "profile", "dialect", "output"],
+        "run" | "sweep" => &["cluster", "profile", "dialect", "output"],
+        "translate" => &["cluster"],
+        _ => &[],
+    }
 }
 
 /// Tools other than `key_mgmt_util` are selected by a mode. If kmu was invoked under one of their

@@ -287,12 +287,10 @@ impl Cli {
             self.echo && self.persona() == Persona::Kmu && !preferences.wants_json;
         if echoes_commands {
             preferences.echo = Echo::Masked;
-            preferences.format = Format::Text;
-        } else if shell::is_interactive() {
-            preferences.format = Format::Text;
-        } else {
-            preferences.format = Format::Json;
         }
+
+        let shows_prompts = echoes_commands || shell::is_interactive();
+        preferences.format = if shows_prompts { Format::Text } else { Format::Json };
         preferences.real_terminal_mode = TerminalMode::Raw;
         preferences
     }

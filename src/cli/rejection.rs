@@ -98,16 +98,21 @@ fn key_mgmt_util_arguments(words: &[Word]) -> Vec<Argument> {
     let start = words.iter().position(|word| key_mgmt_util::commands::find(word).is_some());
     let (leading, command) = words.split_at(start.unwrap_or(words.len()));
 
+    let mut shown = mask_all_but_modes(leading);
+
+    if !command.is_empty() {
+        shown.extend(tool::journal_arguments(command, secrets::secrecy(command)));
+    }
+    shown
+}
+
+fn mask_all_but_modes(words: &[Word]) -> Vec<Argument> {
     let mut shown = Vec::new();
-    for word in leading {
+    for word in words {
         let is_mode = MODES.contains(&word.as_str());
         shown.push(if is_mode { Argument::Text(word.to_string()) } else { Argument::Secret });
     }
     // One mask stands for a whole run of masked words.
     shown.dedup();
-
-    if !command.is_empty() {
-        shown.extend(tool::journal_arguments(command, secrets::secrecy(command)));
-    }
     shown
 }
