@@ -85,10 +85,7 @@ impl NewFile {
                 check_owner(path)?;
                 return File::options().write(true).open(path).map(Self::Stream);
             }
-            if existing.permissions().readonly() {
-                // Root can overwrite a read-only file, as with any other tool.
-                access(path, Access::WRITE_OK).map_err(|_| io::ErrorKind::PermissionDenied)?;
-            }
+            check_not_read_only(path, existing)?;
         }
 
         own::check_outside_dev(path)?;
@@ -166,6 +163,14 @@ impl NewFile {
             Self::Stream(_) => Ok(()),
         }
     }
+}
+
+fn check_not_read_only(path: &Path, metadata: &Metadata) -> io::Result<()> {
+    if metadata.permissions().readonly() {
+        // Root can overwrite a read-only file, as with any other tool.
+        access(path, Access::WRITE_OK).map_err(|_| io::ErrorKind::PermissionDenied)?;
+    }
+    Ok(())
 }
 
 /// Moves `temporary` to `target`. If the target can't be replaced, overwrites it with `content`.
