@@ -89,11 +89,7 @@ fn option_values(command: &Command, option: &Arg, known: &CompletionSource) -> V
 
     let name = option.get_long().unwrap_or_default();
     if name.ends_with("filter") {
-        let labels = known.keys.iter().map(|(.., label)| format!("attr.label={label}"));
-        let mut labels: Vec<_> = labels.collect();
-        labels.sort_unstable();
-        labels.dedup();
-        choices.extend(labels.into_iter().map(|label| Choice::new(label, "")));
+        choices.extend(label_filters(known));
     }
 
     let is_sharing = matches!(command.get_name(), "share" | "unshare");
@@ -105,6 +101,15 @@ fn option_values(command: &Command, option: &Arg, known: &CompletionSource) -> V
     };
     choices.extend(users.iter().map(|(_, user)| Choice::new(user, "")));
     choices
+}
+
+/// Offers an `attr.label=` filter for each distinct key label, in sorted order.
+fn label_filters(known: &CompletionSource) -> Vec<Choice> {
+    let mut filters: Vec<_> =
+        known.keys.iter().map(|(.., label)| format!("attr.label={label}")).collect();
+    filters.sort_unstable();
+    filters.dedup();
+    filters.into_iter().map(|filter| Choice::new(filter, "")).collect()
 }
 
 #[cfg(test)]

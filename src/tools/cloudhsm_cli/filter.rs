@@ -89,10 +89,8 @@ impl Filter {
 
         let mut search = Search { request: FindKey::default(), is_exact: true };
         for (name, value) in &self.attributes {
-            let takes_bytes =
-                matches!(name.as_str(), "id" | "check-value" | "modulus" | "ec-point");
-            if takes_bytes && hexadecimal_bytes(value).is_none() {
-                // No key can match a value that isn't hexadecimal.
+            if is_invalid_hexadecimal(name, value) {
+                // No key can match.
                 return Search { request: empty_search(), is_exact: true };
             }
             let is_indexed = add_condition(&mut search.request, name, value);
@@ -123,6 +121,12 @@ impl Filter {
             None => false,
         })
     }
+}
+
+/// Whether the attribute `name` needs a hexadecimal value, and `value` isn't one.
+fn is_invalid_hexadecimal(name: &str, value: &str) -> bool {
+    let takes_bytes = matches!(name, "id" | "check-value" | "modulus" | "ec-point");
+    takes_bytes && hexadecimal_bytes(value).is_none()
 }
 
 fn not_a_filter(word: &str) -> Failure {
@@ -328,6 +332,11 @@ impl Context<'_> {
             return Failure::new(reason);
         }
 
+        Failure::with_advice(reason, self.selection_advice(matches))
+    }
+
+    /// Lists the filter that would select each of the matching keys.
+    fn selection_advice(&mut self, matches: &Matches) -> String {
         let mut lines = vec![String::from("to select one of the matching keys, use its filter:")];
         for &handle in &matches.handles {
             let mut line = format!("key-reference={}", reference(handle));
@@ -340,7 +349,7 @@ impl Context<'_> {
         if matches.total > matches.handles.len() {
             lines.push(format!("and {} more", matches.total - matches.handles.len()));
         }
-        Failure::with_advice(reason, lines.join("\n"))
+        lines.join("\n")
     }
 
     /// Like `select`, but also requires the key's `usage` attribute to be true.

@@ -22,6 +22,12 @@ pub fn arguments(words: &[Word]) -> Vec<Argument> {
     let (command, _) = command_of(&root, words);
     let words = split_inline_values(command, words);
 
+    let replacements = find_replacements(command, &words);
+    journal::arguments(&words, secrecy(&words), &replacements)
+}
+
+/// Finds the option values that are files or data.
+fn find_replacements(command: &Command, words: &[Word]) -> Vec<Replaced> {
     let mut replacements = Vec::new();
     // The option that the next word is a value of.
     let mut open_option = None;
@@ -38,7 +44,7 @@ pub fn arguments(words: &[Word]) -> Vec<Argument> {
         }
     }
 
-    journal::arguments(&words, secrecy(&words), &replacements)
+    replacements
 }
 
 /// Notes that a command line is valid. From here on, no message quotes the value of `--password`,

@@ -156,17 +156,15 @@ impl From<Status> for Failure {
         if status.reason() == Some(Reason::SessionLost) {
             return Self::with_advice("HSM is disconnected", "an injected fault ended the session");
         }
-        if let Some(reason) = status.reason().and_then(explain) {
-            return Self { reason, advice: advice(&status), cause: Cause::of_code(status.code) };
-        }
-        if let Some(reason) = kmu_client::fips_mode_hint(&status) {
-            return Self::with_advice(sentence(&reason), FIPS_ADVICE);
-        }
-        Self {
-            reason: message(&status),
-            advice: advice(&status),
-            cause: Cause::of_code(status.code),
-        }
+
+        let reason = if let Some(explanation) = status.reason().and_then(explain) {
+            explanation
+        } else if let Some(hint) = kmu_client::fips_mode_hint(&status) {
+            return Self::with_advice(sentence(&hint), FIPS_ADVICE);
+        } else {
+            message(&status)
+        };
+        Self { reason, advice: advice(&status), cause: Cause::of_code(status.code) }
     }
 }
 

@@ -66,16 +66,19 @@ pub fn for_echo(words: &[Word]) -> Option<Vec<Secrecy>> {
         if classes[at] == Secrecy::Suspect
             && let Some((option, value)) = word.split_once('=')
         {
-            // Classify the line up to here again, with this word split in two. It is safe to show
-            // if both halves are.
-            let mut separated = words[..at].to_vec();
-            separated.extend([Word::new(option.to_owned()), Word::new(value.to_owned())]);
-            if secrecy(&separated)?.ends_with(&[Secrecy::Plain, Secrecy::Plain]) {
-                classes[at] = Secrecy::Plain;
-            }
+            classes[at] = inline_option_secrecy(&words[..at], option, value)?;
         }
     }
     Some(classes)
+}
+
+/// Classifies `option=value` as if it were two words after `preceding_words`. It is safe to show if
+/// both of them are.
+fn inline_option_secrecy(preceding_words: &[Word], option: &str, value: &str) -> Option<Secrecy> {
+    let mut words = preceding_words.to_vec();
+    words.extend([Word::new(option.to_owned()), Word::new(value.to_owned())]);
+    let are_both_plain = secrecy(&words)?.ends_with(&[Secrecy::Plain, Secrecy::Plain]);
+    Some(Secrecy::suspect_if(!are_both_plain))
 }
 
 /// Returns `words` without a `--password` that has no value, so that the command prompts for the

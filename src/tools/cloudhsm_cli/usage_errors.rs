@@ -138,9 +138,7 @@ fn accepting_any_value(command: Command, option: &str) -> Command {
 /// Adds a suggestion to a clap error for an invalid value. A malformed number gets "enter a whole
 /// number", and an SDK 3 role name gets its equivalent, e.g. `crypto-user` for `CU`.
 fn suggest(error: &mut Error) {
-    let cause =
-        std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<ParseIntError>());
-    if cause.is_some_and(|cause| *cause.kind() == IntErrorKind::InvalidDigit) {
+    if is_malformed_number(error) {
         let tip = ContextValue::StyledStrs(vec!["enter a whole number".into()]);
         error.insert(ContextKind::Suggested, tip);
         return;
@@ -155,6 +153,12 @@ fn suggest(error: &mut Error) {
         _ => return,
     };
     error.insert(ContextKind::SuggestedValue, ContextValue::String(role.to_owned()));
+}
+
+fn is_malformed_number(error: &Error) -> bool {
+    let Some(cause) = std::error::Error::source(error) else { return false };
+    let Some(parse_error) = cause.downcast_ref::<ParseIntError>() else { return false };
+    *parse_error.kind() == IntErrorKind::InvalidDigit
 }
 
 /// If an invalid `--curve` is another name for a curve, suggests that curve, or nothing if this

@@ -32,15 +32,22 @@ pub enum Mgf {
 impl Mgf {
     /// Checks that the MGF uses `hash`.
     pub fn check(self, hash: HashFunction) -> Result<(), Failure> {
-        let actual = match self {
+        if self.hash_function() != hash {
+            return Err(Failure::new(
+                "--mgf and --hash-function must name the same hash function.",
+            ));
+        }
+        Ok(())
+    }
+
+    fn hash_function(self) -> HashFunction {
+        match self {
             Self::Sha1 => HashFunction::Sha1,
             Self::Sha224 => HashFunction::Sha224,
             Self::Sha256 => HashFunction::Sha256,
             Self::Sha384 => HashFunction::Sha384,
             Self::Sha512 => HashFunction::Sha512,
-        };
-        let reason = "--mgf and --hash-function must name the same hash function.";
-        if actual == hash { Ok(()) } else { Err(Failure::new(reason)) }
+        }
     }
 }
 

@@ -161,11 +161,15 @@ fn register(context: &mut Context<'_>, chain: &str) -> CommandResult {
 
     // Describe the anchor by the reference that the first node reported.
     let (number, _is_new) = registrations[0];
+    success(OneAnchor { trust_anchor: find_anchor(context, number)? })
+}
+
+fn find_anchor(context: &mut Context<'_>, number: u8) -> Result<ListedAnchor, Failure> {
     let reference = format_reference(number);
-    match list(context)?.into_iter().find(|anchor| anchor.certificate_reference == reference) {
-        Some(trust_anchor) => success(OneAnchor { trust_anchor }),
-        None => Err(Failure::new("The anchor is gone.")),
-    }
+    list(context)?
+        .into_iter()
+        .find(|anchor| anchor.certificate_reference == reference)
+        .ok_or_else(|| Failure::new("The anchor is gone."))
 }
 
 fn deregister(context: &mut Context<'_>, reference: u8) -> CommandResult {

@@ -238,20 +238,24 @@ fn list(context: &mut Context<'_>) -> CommandResult {
     let users_by_node =
         context.connection.on_each_node(Operation::Read, |request| request.list_users())?;
 
-    let mut distinct_users: Vec<&User> = Vec::new();
-    for user in users_by_node.iter().flatten() {
-        if !distinct_users.iter().any(|other| other.name.eq_ignore_ascii_case(&user.name)) {
-            distinct_users.push(user);
-        }
-    }
-    distinct_users.sort_by_key(|user| user.id);
-
     let mut listed = Vec::new();
-    for user in distinct_users {
+    for user in distinct_users(&users_by_node) {
         let versions: Vec<_> =
             users_by_node.iter().filter_map(|users| find_user(users, &user.name)).collect();
         let is_everywhere = versions.len() == users_by_node.len();
         listed.push(ListedUser::from_versions(user, &versions, is_everywhere));
     }
     success(Users { users: listed })
+}
+
+/// Returns the first record found for each user name, sorted by user ID.
+fn distinct_users(users_by_node: &[Vec<User>]) -> Vec<&User> {
+    let mut users: Vec<&User> = Vec::new();
+    for user in users_by_node.iter().flatten() {
+        if !users.iter().any(|other| other.name.eq_ignore_ascii_case(&user.name)) {
+            users.push(user);
+        }
+    }
+    users.sort_by_key(|user| user.id);
+    users
 }

@@ -72,11 +72,13 @@ impl WholeMessage {
             return Err(Failure::new(format!("An external mu has {MU_LENGTH} bytes.")));
         }
         if data.len() > MAX_SINGLE_PART {
-            let reason = format!("The data has more than {MAX_SINGLE_PART} bytes.");
-            return Err(Failure::new(match scheme {
-                MessageScheme::MlDsa => reason + " Use --data-type external-mu.",
-                _ => reason + " Use ed25519ph.",
-            }));
+            let alternative = match scheme {
+                MessageScheme::MlDsa => "--data-type external-mu",
+                _ => "ed25519ph",
+            };
+            return Err(Failure::new(format!(
+                "The data has more than {MAX_SINGLE_PART} bytes. Use {alternative}."
+            )));
         }
 
         let scheme = SignatureScheme::Message(scheme);

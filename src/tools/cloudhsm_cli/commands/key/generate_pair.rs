@@ -107,12 +107,7 @@ impl GeneratePair {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
         let (pair_options, kind) = match self {
             Self::MlDsa { pair, mldsa_algorithm } => {
-                let set = match mldsa_algorithm {
-                    MlDsaAlgorithm::MlDsa44 => ParameterSet::MlDsa44,
-                    MlDsaAlgorithm::MlDsa65 => ParameterSet::MlDsa65,
-                    MlDsaAlgorithm::MlDsa87 => ParameterSet::MlDsa87,
-                };
-                (pair, PairKind::MlDsa(set))
+                (pair, PairKind::MlDsa(mldsa_algorithm.parameter_set()))
             }
             Self::Ec { pair, curve } => {
                 let curve = curve.curve()?;
@@ -134,6 +129,16 @@ impl GeneratePair {
             return Err(Failure::new("The new keys are gone."));
         };
         success(GeneratedPair { public_key, private_key })
+    }
+}
+
+impl MlDsaAlgorithm {
+    fn parameter_set(self) -> ParameterSet {
+        match self {
+            Self::MlDsa44 => ParameterSet::MlDsa44,
+            Self::MlDsa65 => ParameterSet::MlDsa65,
+            Self::MlDsa87 => ParameterSet::MlDsa87,
+        }
     }
 }
 

@@ -53,12 +53,7 @@ struct LabelOnly {
 
 impl ListKeys {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
-        let start = match &self.starting_token {
-            Some(token) => token.parse().map_err(|_| {
-                Failure::new(format!("{token:?} is not the next_token of an earlier answer."))
-            })?,
-            None => 0,
-        };
+        let start = self.start_position()?;
         let end = self.max_items.get().saturating_add(start);
         let page = context.find(&Filter::parse(&self.filter)?, start..end, Faults::Apply)?;
 
@@ -75,6 +70,14 @@ impl ListKeys {
             matched_keys,
             total_key_count: page.total,
             next_token: if page.has_more { Some(end.to_string()) } else { None },
+        })
+    }
+
+    /// The position among all matches of the page's first key.
+    fn start_position(&self) -> Result<usize, Failure> {
+        let Some(token) = &self.starting_token else { return Ok(0) };
+        token.parse().map_err(|_| {
+            Failure::new(format!("{token:?} is not the next_token of an earlier answer."))
         })
     }
 }

@@ -129,14 +129,7 @@ impl WrapArgs {
         let request = WrapKey { key: payload_key, wrapping_key, how, header: false };
         let wrapped = context.begin(Operation::Use).wrap_key(&request).into_result()?;
 
-        // The wrapped key goes either to a file or into the response.
-        let wrapped_key_data = match &self.path {
-            Some(path) => {
-                context.write(path, &wrapped.file)?;
-                None
-            }
-            None => Some(Base64::encode_string(&wrapped.file)),
-        };
+        let wrapped_key_data = self.save_or_encode(context, &wrapped.file)?;
 
         let payload_key_reference = reference(payload_key);
         let wrapping_key_reference = reference(wrapping_key);
@@ -154,6 +147,18 @@ impl WrapArgs {
             iv,
             wrapped_key_data,
         })
+    }
+
+    /// Writes the wrapped key to `--path`. Without that option, returns it as Base64 for the
+    /// response.
+    fn save_or_encode(
+        &self,
+        context: &mut Context<'_>,
+        wrapped_key: &[u8],
+    ) -> Result<Option<String>, Failure> {
+        let Some(path) = &self.path else { return Ok(Some(Base64::encode_string(wrapped_key))) };
+        context.write(path, wrapped_key)?;
+        Ok(None)
     }
 
     fn select_payload(&self, context: &mut Context<'_>) -> Result<Handle, Failure> {
