@@ -21,9 +21,9 @@ pub fn invalid_values(command: &Command, words: &[Word], server_count: usize) ->
     for (at, Parameter { name, kind, .. }) in command.values(words) {
         let Some(rule) = unmet_rule(*kind, &words[at], server_count) else { continue };
         // Don't echo a word that could be a misplaced password.
-        let word = if secrecy[at] == Secrecy::Plain { words[at].as_str() } else { "" };
-        let argument = format!("{name} {word}");
-        errors.push(format!("{}: must be {rule}", argument.trim()));
+        let shown_value = if secrecy[at] == Secrecy::Plain { words[at].as_str() } else { "" };
+        let subject = format!("{name} {shown_value}");
+        errors.push(format!("{}: must be {rule}", subject.trim()));
     }
     errors
 }

@@ -153,13 +153,20 @@ impl Command {
             return Vec::new();
         }
 
-        let mut questions = self.questions.to_vec();
-        questions.retain(|question| match question {
+        self.questions
+            .iter()
+            .copied()
+            .filter(|question| self.needs_answer(*question, words))
+            .collect()
+    }
+
+    /// Whether `question`, one of the command's questions, is asked for these `words`.
+    fn needs_answer(&self, question: Question, words: &[impl AsRef<str>]) -> bool {
+        match question {
             Question::Password(_) => self.password_in(words).is_none(),
             // This is asked only with `-2fa`, whose value is an output file.
             Question::SignedFile => self.position(ValueKind::OutputFile, words).is_some(),
             _ => true,
-        });
-        questions
+        }
     }
 }

@@ -117,6 +117,11 @@ impl Context<'_> {
             return Some(word.clone());
         }
 
+        self.prompt_for_password()
+    }
+
+    /// Asks each of the command's password questions, and checks that the answers match.
+    fn prompt_for_password(&mut self) -> Option<Word> {
         let mut password: Option<Word> = None;
         for question in self.questions {
             let Question::Password(prompt) = question else { continue };

@@ -35,29 +35,31 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
 pub(super) fn argument_secrecy(command: &Command, words: &[Word]) -> Vec<Secrecy> {
     let password_at = command.password_in(words);
     let max_words = *command.word_counts().end();
-    let may_be_misplaced = may_have_misplaced_password(command, words);
 
     let mut secrecy = Vec::new();
     for (at, role) in command.walk(words).into_iter().enumerate() {
         let word = &words[at];
-        if password_at == Some(at) {
-            secrecy.push(Secrecy::Secret);
-            continue;
-        }
-        // User names can't contain a colon, so the word is probably `user:password`. An extra
-        // argument could be a misplaced password.
-        if word.contains(':') || at >= max_words {
-            secrecy.push(Secrecy::Suspect);
-            continue;
-        }
-
-        secrecy.push(match role {
-            Role::Value(_) => Secrecy::suspect_if(may_be_misplaced && !is_user_type(word)),
-            Role::Flag(parameter) if parameter.flag() == Some(word) => Secrecy::Plain,
-            Role::Flag(_) | Role::Extra => Secrecy::suspect_if(command.takes_password()),
-        });
+        let class = if password_at == Some(at) {
+            Secrecy::Secret
+        } else if word.contains(':') || at >= max_words {
+            // User names can't contain a colon, so the word is probably `user:password`. An extra
+            // argument could be a misplaced password.
+            Secrecy::Suspect
+        } else {
+            Secrecy::suspect_if(may_be_password(command, words, word, role))
+        };
+        secrecy.push(class);
     }
     secrecy
+}
+
+/// Whether `word`, which has `role` among `words`, could be a password in the wrong position.
+fn may_be_password(command: &Command, words: &[Word], word: &Word, role: Role) -> bool {
+    match role {
+        Role::Value(_) => may_have_misplaced_password(command, words) && !is_user_type(word),
+        Role::Flag(parameter) if parameter.flag() == Some(word.as_str()) => false,
+        Role::Flag(_) | Role::Extra => command.takes_password(),
+    }
 }
 
 /// Whether the password may have been typed in place of the user type or name.

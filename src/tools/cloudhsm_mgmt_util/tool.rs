@@ -84,19 +84,7 @@ impl CloudhsmMgmtUtil {
     /// Checks that the command can run: the mode (global or server) is right, the owner certificate
     /// exists if it's needed, and the number of arguments is valid.
     fn check(&self, command: &Command, words: &[Word]) -> Result<(), String> {
-        let in_server_mode = self.servers.selected.is_some();
-        match command.mode {
-            CommandMode::Global if in_server_mode => {
-                return Err(format!("{} is a command of global mode: exit first", command.name));
-            }
-            CommandMode::Server if !in_server_mode => {
-                return Err(format!(
-                    "{} is a command of server mode: server 0 first",
-                    command.name
-                ));
-            }
-            _ => {}
-        }
+        self.check_mode(command)?;
 
         if let Some(file) = &self.servers.missing_certificate
             && !command.needs_no_certificate
@@ -110,6 +98,20 @@ impl CloudhsmMgmtUtil {
         }
 
         if command.accepts(words) { Ok(()) } else { Err(format!("Syntax: {}", command.usage())) }
+    }
+
+    fn check_mode(&self, command: &Command) -> Result<(), String> {
+        let name = command.name;
+        let in_server_mode = self.servers.selected.is_some();
+        match command.mode {
+            CommandMode::Global if in_server_mode => {
+                Err(format!("{name} is a command of global mode: exit first"))
+            }
+            CommandMode::Server if !in_server_mode => {
+                Err(format!("{name} is a command of server mode: server 0 first"))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Returns the syntax of the command `word`, or lists the command names if there is no `word`.
@@ -312,15 +314,16 @@ impl Tool for CloudhsmMgmtUtil {
     fn completer(&self) -> Completer {
         let wording = self.servers.wording;
         let in_server_mode = self.servers.selected.is_some();
-        let first = self.servers.list.first();
-        let known = first.map(|server| CompletionSource::new(&server.session)).unwrap_or_default();
+        let known = match self.servers.list.first() {
+            Some(server) => CompletionSource::new(&server.session),
+            None => CompletionSource::default(),
+        };
         let servers = self.servers.count();
 
         Box::new(move |words| {
-            completion::next(
-                words,
-                &completion::CompletionContext { wording, in_server_mode, servers, data: &known },
-            )
+            let context =
+                completion::CompletionContext { wording, in_server_mode, servers, data: &known };
+            completion::next(words, &context)
         })
     }
 

@@ -84,14 +84,7 @@ impl Wording {
         servers: &[(&ServerEntry, ConnectionState)],
         missing_certificate: Option<&Path>,
     ) -> String {
-        let mut text = match self {
-            Self::FirstAws => String::from("\n"),
-            Self::Aws => String::from("Ignoring E2E enable flag in the configuration file\n\n"),
-            Self::Azure => azure_versions() + "\n",
-        };
-        text += "Connecting to the server(s), it may take time\n\
-                 depending on the server(s) load, please wait...\n";
-
+        let mut text = self.startup_heading();
         for (number, (entry, connection)) in servers.iter().enumerate() {
             text += &match self {
                 Self::FirstAws | Self::Aws => aws_connection(entry, *connection),
@@ -111,6 +104,17 @@ impl Wording {
                 text += &format!("E2E enabled on server {number}({})\n", entry.name);
             }
         }
+        text
+    }
+
+    fn startup_heading(self) -> String {
+        let mut text = match self {
+            Self::FirstAws => String::from("\n"),
+            Self::Aws => String::from("Ignoring E2E enable flag in the configuration file\n\n"),
+            Self::Azure => azure_versions() + "\n",
+        };
+        text += "Connecting to the server(s), it may take time\n\
+                 depending on the server(s) load, please wait...\n";
         text
     }
 }

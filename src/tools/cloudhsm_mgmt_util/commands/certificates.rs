@@ -91,15 +91,19 @@ fn store(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
 
     let outcome = context.send_to_each(|request| request.store_certificate(subject, &certificate));
 
-    // Storing the partition certificate restarts the connection, which logs the user out.
     if subject == PARTITION_CERTIFICATE && outcome.is_success() {
-        // The command runs only in server mode, so a server is selected.
-        let number = context.servers.selected.unwrap_or(0);
-        // Ignore the result of logging out. The certificate is already stored, so the command has
-        // succeeded either way.
-        context.servers.list[number].session.begin_without_fault().log_out();
-        let server_name = context.server_name(number);
-        context.print(&format!("logging out\nE2E enabled on {server_name}\n"));
+        restart_connection(context);
     }
     outcome
+}
+
+/// Logs out of the selected server, and reports the new encrypted connection.
+fn restart_connection(context: &mut Context<'_>) {
+    // The command runs only in server mode, so a server is selected.
+    let number = context.servers.selected.unwrap_or(0);
+    // Ignore the result of logging out. The certificate is already stored, so the command has
+    // succeeded either way.
+    context.servers.list[number].session.begin_without_fault().log_out();
+    let server_name = context.server_name(number);
+    context.print(&format!("logging out\nE2E enabled on {server_name}\n"));
 }

@@ -88,11 +88,12 @@ fn find(request: &Admitted<'_>, user: UserId, with_hash: bool) -> Answer<KeyList
 /// Lists the handles, each marked as owned (`o`) or shared (`s`), and then their hash.
 fn describe(list: &KeyList) -> String {
     let count = list.keys.len();
-    let handles: Vec<_> = list
-        .keys
-        .iter()
-        .map(|(handle, is_owner)| format!("{handle}({})", if *is_owner { 'o' } else { 's' }))
-        .collect();
+    let mut handles = Vec::new();
+    for (handle, is_owner) in &list.keys {
+        let marker = if *is_owner { 'o' } else { 's' };
+        handles.push(format!("{handle}({marker})"));
+    }
+
     let mut text = format!(
         "Number of keys found {count}\nnumber of keys matched from start index 0::{count}\n{}\n",
         handles.join(",")
