@@ -67,17 +67,21 @@ impl Inspector<'_> {
         for entry in &keys {
             table.add(&entry.index, entry.key.as_ref());
         }
+        self.print_table(command, &table);
+
+        if keys.is_empty() && label.is_some_and(|label| label.starts_with('@')) {
+            self.console.warn("$ keys takes a label without the @");
+        }
+        LineOutcome::Nothing
+    }
+
+    fn print_table(&mut self, command: &str, table: &KeyTable) {
         if self.console.presentation().is_json() {
             let result = json!({ "keys": table.to_json() });
             self.console.print(&json::inspection_line(command, Ok(result)));
         } else {
             self.console.print(&table.to_text());
         }
-
-        if keys.is_empty() && label.is_some_and(|label| label.starts_with('@')) {
-            self.console.warn("$ keys takes a label without the @");
-        }
-        LineOutcome::Nothing
     }
 
     /// Explains why the user's keys couldn't be listed.

@@ -203,6 +203,18 @@ fn examine_handle(hsm: &Admitted<'_>, handle: u64) -> (ReturnCode, HandleFileVer
 
 /// Checks that the user can see a private key whose handle has these lower 32 bits.
 fn find_private_key(hsm: &Admitted<'_>, lower_bits: u32) -> Result<(), ReturnCode> {
+    let answer = hsm.find_key(&candidate_search(hsm, lower_bits));
+    if !answer.status.code.is_success() {
+        return Err(answer.status.code);
+    }
+
+    let handles = answer.value.unwrap_or_default();
+    let exists = handles.iter().any(|handle| handle.0 as u32 == lower_bits);
+    if exists { Ok(()) } else { Err(ReturnCode::INVALID_HANDLE) }
+}
+
+/// Builds a search for the private keys whose handles may have these lower 32 bits.
+fn candidate_search(hsm: &Admitted<'_>, lower_bits: u32) -> FindKey {
     let mut search = FindKey { class: Some(Class::Private.number().into()), ..FindKey::default() };
     // Listing every private key is slow. The 32 bits may be the whole handle, so look that key up
     // first. If it's a private key, limit the search to keys with its modulus.
@@ -211,13 +223,5 @@ fn find_private_key(hsm: &Admitted<'_>, lower_bits: u32) -> Result<(), ReturnCod
     {
         search.modulus = Some(key.modulus);
     }
-
-    let answer = hsm.find_key(&search);
-    if !answer.status.code.is_success() {
-        return Err(answer.status.code);
-    }
-
-    let handles = answer.value.unwrap_or_default();
-    let exists = handles.iter().any(|handle| handle.0 as u32 == lower_bits);
-    if exists { Ok(()) } else { Err(ReturnCode::INVALID_HANDLE) }
+    search
 }

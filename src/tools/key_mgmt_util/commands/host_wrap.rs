@@ -133,7 +133,7 @@ pub static UNWRAP_PKCS8: Command = Command {
 };
 
 /// Returns the input file, or an error if it exceeds the size limit for `direction`.
-fn input(
+fn checked_input(
     arguments: &Arguments,
     flag: &Flag<FileContent>,
     direction: Option<HostWrap>,
@@ -148,7 +148,7 @@ fn input(
 
 fn wrap_or_unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     // An oversized file is reported before a missing mode.
-    let file = input(arguments, &FILE, arguments.get(&MODE))?;
+    let file = checked_input(arguments, &FILE, arguments.get(&MODE))?;
     warn_of_default_iv(context, arguments);
 
     let direction = arguments.required(&MODE)?;
@@ -159,17 +159,17 @@ fn wrap_or_unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<Re
     };
     let output = arguments.get(&OUTPUT).unwrap_or_else(|| PathBuf::from(default_output));
 
-    let wrapped = run(context, arguments, direction, key, &file, output);
+    let wrapped = convert_file(context, arguments, direction, key, &file, output);
     context.end(&Reply::HostWrapped(wrapped))
 }
 
 fn unwrap_pkcs8(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
-    let file = input(arguments, &WRAPPED_FILE, Some(HostWrap::Unwrap))?;
+    let file = checked_input(arguments, &WRAPPED_FILE, Some(HostWrap::Unwrap))?;
     warn_of_default_iv(context, arguments);
     let key = arguments.required(&UNWRAPPING_KEY)?;
     let output = arguments.get(&UNWRAPPED_OUTPUT).unwrap_or_else(|| PathBuf::from("unwrapped_key"));
 
-    let unwrapped = run(context, arguments, HostWrap::Unwrap, key, &file, output);
+    let unwrapped = convert_file(context, arguments, HostWrap::Unwrap, key, &file, output);
     context.end(&Reply::HostWrapped(HostWrapped { pkcs8: true, ..unwrapped }))
 }
 
@@ -184,7 +184,7 @@ fn warn_of_default_iv(context: &mut Context<'_>, arguments: &Arguments) {
 }
 
 /// Wraps or unwraps `input` with `key`, and writes the result to `file`.
-fn run(
+fn convert_file(
     context: &mut Context<'_>,
     arguments: &Arguments,
     direction: HostWrap,

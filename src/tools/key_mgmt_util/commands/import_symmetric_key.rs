@@ -62,18 +62,18 @@ pub static COMMAND: Command = Command {
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let key_type = arguments.required(&SYMMETRIC_KEY_TYPE)?;
     let mut content = arguments.required(&FILE)?.content;
-    let is_des = key_type == u32::from(KeyType::Des3.number()) && content.len() == DES_KEY_LENGTH;
-    if is_des && context.session.fips_state() == FipsState::Off {
+    let is_single_des =
+        key_type == u32::from(KeyType::Des3.number()) && content.len() == DES_KEY_LENGTH;
+    if is_single_des && context.session.fips_state() == FipsState::Off {
         // Single DES is equivalent to Triple DES with three identical keys.
         content = Zeroizing::new(content.repeat(3));
     }
 
     let incoming = Incoming::Symmetric(key_type, content);
     let wrapping_key = arguments.required(&IMPORT_KEY)?;
-    match host_key(context, arguments, &HOST_KEY) {
-        Ok(key) => {
-            import(context, arguments, KeyOrigin::ImportSymmetric, incoming, wrapping_key, key)
-        }
-        Err(code) => Ok(code),
-    }
+    let host_key = match host_key(context, arguments, &HOST_KEY) {
+        Ok(host_key) => host_key,
+        Err(code) => return Ok(code),
+    };
+    import(context, arguments, KeyOrigin::ImportSymmetric, incoming, wrapping_key, host_key)
 }

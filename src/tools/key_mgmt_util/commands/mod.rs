@@ -178,15 +178,19 @@ fn parse_and_run(
         context.show(&Reply::UnreadableFile(file.clone()));
     }
 
-    let code = (command.run)(context, &arguments).map_err(|mut usage| {
-        usage.reasons.extend_from_slice(arguments.hints());
-        usage
-    })?;
+    let code = match (command.run)(context, &arguments) {
+        Ok(code) => code,
+        Err(mut usage) => {
+            usage.reasons.extend_from_slice(arguments.hints());
+            return Err(usage);
+        }
+    };
 
     // Show hints about bad flag values after a failure. Show them after a search too, because a
     // search with an invalid filter succeeds and just finds nothing.
     if !code.is_success() || command.operation == Operation::Find {
-        let hints = [arguments.hints(), &failure_hints(context.session, &arguments, code)].concat();
+        let mut hints = arguments.hints().to_vec();
+        hints.extend(failure_hints(context.session, &arguments, code));
         if !hints.is_empty() {
             context.show(&Reply::Hints(hints));
         }

@@ -40,21 +40,22 @@ pub static COMMAND: Command = Command {
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let object = arguments.required(&OBJECT)?;
     // This tool can set only `OBJ_ATTR_TOKEN`, and prompts for its value.
-    let status = if arguments.required(&ATTRIBUTE)? == Attribute::Token.number() {
-        match context.ask_boolean() {
-            Ok(value) => context.begin().set_token(object, value).status,
-            Err(NoAnswer::Cancelled) => {
-                context.show(&Reply::Cancelled);
-                return Ok(ReturnCode::INVALID_USER_INPUT);
-            }
-            Err(NoAnswer::NoTerminal | NoAnswer::Unusable) => {
-                context.show(&Reply::UnreadableInput);
-                Status::local(ReturnCode::INVALID_USER_INPUT)
-            }
-        }
-    } else {
+    if arguments.required(&ATTRIBUTE)? != Attribute::Token.number() {
         context.error("\n{i}This attribute is either not modifiable or unknown", &[]);
-        Status::local(ReturnCode::ARGUMENTS_BAD)
+        let status = Status::local(ReturnCode::ARGUMENTS_BAD);
+        return context.end(&Reply::Returned("Cfm3SetAttribute", status));
+    }
+
+    let status = match context.ask_boolean() {
+        Ok(value) => context.begin().set_token(object, value).status,
+        Err(NoAnswer::Cancelled) => {
+            context.show(&Reply::Cancelled);
+            return Ok(ReturnCode::INVALID_USER_INPUT);
+        }
+        Err(NoAnswer::NoTerminal | NoAnswer::Unusable) => {
+            context.show(&Reply::UnreadableInput);
+            Status::local(ReturnCode::INVALID_USER_INPUT)
+        }
     };
     context.end(&Reply::Returned("Cfm3SetAttribute", status))
 }

@@ -128,13 +128,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let size = key_size(arguments, mechanism)?;
     let label = arguments.required(&LABEL)?;
 
-    let modulus_bits = arguments.get(&MODULUS_BITS);
-    let needs_modulus = key_type == u32::from(KeyType::Rsa.number()) && !arguments.has(&TEMPLATE);
-    if needs_modulus && modulus_bits.is_none() {
-        return Err(Usage::error(
-            "Modulus size in bits (-m) is missing for RSA key type in no template case",
-        ));
-    }
+    let modulus_bits = modulus_size(arguments, key_type)?;
     warn_of_defaults(context, arguments);
 
     let (iv, wrapped) = iv_and_wrapped_key(arguments, &file.content);
@@ -157,6 +151,18 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         answer,
         attested: None,
     }))
+}
+
+/// Reads `-m`, which is required for an RSA key unless `-template` is given.
+fn modulus_size(arguments: &Arguments, key_type: u32) -> Result<Option<u32>, Usage> {
+    let modulus_bits = arguments.get(&MODULUS_BITS);
+    let needs_modulus = key_type == u32::from(KeyType::Rsa.number()) && !arguments.has(&TEMPLATE);
+    if needs_modulus && modulus_bits.is_none() {
+        return Err(Usage::error(
+            "Modulus size in bits (-m) is missing for RSA key type in no template case",
+        ));
+    }
+    Ok(modulus_bits)
 }
 
 /// Reads `-s`, which is required unless the mechanism's padding encodes the key's size.

@@ -43,14 +43,21 @@ pub fn parse(
     let unparsed_words = parser.read(command, words, vendor);
 
     if parser.usage.unknown_curve {
-        // The real client stops parsing here. Parse the rest to report its errors too.
-        let mut rest_parser = Parser::default();
-        rest_parser.read(command, unparsed_words, vendor);
-        parser.usage.reasons.append(&mut rest_parser.usage.reasons);
-        parser.usage.reasons.append(&mut rest_parser.arguments.hints);
+        // The real client stops parsing here, but kmu reports the later errors too.
+        parser.usage.reasons.extend(errors_in(command, unparsed_words, vendor));
         return Err(parser.usage);
     }
     parser.finish(command)
+}
+
+/// Parses `words` on their own, and returns kmu's explanations of the invalid ones.
+fn errors_in(command: &'static Command, words: &[Word], vendor: Vendor) -> Vec<String> {
+    let mut parser = Parser::default();
+    parser.read(command, words, vendor);
+
+    let mut errors = parser.usage.reasons;
+    errors.append(&mut parser.arguments.hints);
+    errors
 }
 
 /// Builds the usage for a command that takes no arguments but was given `words`.
@@ -332,23 +339,37 @@ fn unknown_word(command: &Command, words: &[Word], at: usize, vendor: Vendor) ->
         return unknown_secret(command, words, at, vendor);
     }
 
+    let message = format!("{} has no flag {:?}", command.name(), words[at].as_str());
+    match unknown_word_advice(command, words, at, vendor) {
+        Some(advice) => format!("{message}; {advice}"),
+        None => message,
+    }
+}
+
+/// Suggests how to fix the unrecognized `words[at]`.
+fn unknown_word_advice(
+    command: &Command,
+    words: &[Word],
+    at: usize,
+    vendor: Vendor,
+) -> Option<String> {
     let word = &words[at];
     let may_lack_flag = words.first() == Some(word) && !word.starts_with(is_dash);
-    let hint = if may_lack_flag && let Some(argument) = suggest_omitted_flag(command, word, vendor)
-    {
-        format!("; did you mean {argument}?")
-    } else if word.contains('\t') {
-        String::from("; separate arguments with spaces, not tabs")
-    } else if continues_user_list(command, words, at) {
-        String::from("; remove the space, and separate user IDs with commas, as in -u 4,5")
-    } else if word.starts_with(char::is_alphanumeric) {
-        String::from("; quote values that contain spaces")
-    } else if let Some(flag) = suggest_flag(command, word, vendor) {
-        format!("; did you mean {flag}?")
-    } else {
-        String::new()
-    };
-    format!("{} has no flag {:?}{hint}", command.name(), word.as_str())
+    if may_lack_flag && let Some(argument) = suggest_omitted_flag(command, word, vendor) {
+        return Some(format!("did you mean {argument}?"));
+    }
+    if word.contains('\t') {
+        return Some("separate arguments with spaces, not tabs".into());
+    }
+    if continues_user_list(command, words, at) {
+        return Some("remove the space, and separate user IDs with commas, as in -u 4,5".into());
+    }
+    if word.starts_with(char::is_alphanumeric) {
+        return Some("quote values that contain spaces".into());
+    }
+
+    let flag = suggest_flag(command, word, vendor)?;
+    Some(format!("did you mean {flag}?"))
 }
 
 /// Finds the first required flag that could take `word`, and returns it with its value, such as
@@ -391,14 +412,19 @@ fn unknown_secret(command: &Command, words: &[Word], at: usize, vendor: Vendor) 
         return format!("{name}: {subject} is not a flag; did you mean {flag}?");
     }
 
-    let required_flags: String = command
-        .flags
-        .iter()
-        .map(|flag| flag.declaration())
-        .filter(|flag| !flag.optional)
-        .map(|flag| format!(" {} {}", flag.name, flag.placeholder))
-        .collect();
-    format!("{name}: {subject} is not a flag; usage: {name}{required_flags}")
+    format!("{name}: {subject} is not a flag; usage: {}", minimal_usage(command))
+}
+
+/// The command's name, followed by its required flags and their placeholders.
+fn minimal_usage(command: &Command) -> String {
+    let mut usage = command.name().to_owned();
+    for flag in command.flags {
+        let flag = flag.declaration();
+        if !flag.optional {
+            usage += &format!(" {} {}", flag.name, flag.placeholder);
+        }
+    }
+    usage
 }
 
 /// Returns the flag that the user probably meant by `word`. The words in each flag's placeholder

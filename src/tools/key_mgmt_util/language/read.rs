@@ -221,10 +221,14 @@ fn system_message(error: &io::Error) -> String {
 /// Parses a number in C notation: decimal, hex with a `0x` prefix, or octal with a leading zero.
 pub fn c_number(word: &str) -> Option<u64> {
     let lower = word.to_ascii_lowercase();
-    let (digits, radix) = match lower.strip_prefix("0x") {
-        Some(digits) => (digits, 16),
-        None if lower.len() > 1 && lower.starts_with('0') => (&lower[1..], 8),
-        None => (lower.as_str(), 10),
+    let (digits, radix) = if let Some(hex_digits) = lower.strip_prefix("0x") {
+        (hex_digits, 16)
+    } else if let Some(octal_digits) = lower.strip_prefix('0')
+        && !octal_digits.is_empty()
+    {
+        (octal_digits, 8)
+    } else {
+        (lower.as_str(), 10)
     };
 
     // `from_str_radix` would accept a sign.

@@ -19,12 +19,17 @@ pub fn render(style: Style, command: &Command) -> String {
 
     let purpose = command.purpose.join("\n");
     let syntax = syntax_lines(style, command);
-    let mut text = format!("\n\nDescription\n===========\n{purpose}\n\n{syntax}\n");
+    let introduction = format!("\n\nDescription\n===========\n{purpose}\n\n{syntax}\n");
+    introduction + &flag_descriptions(style, command) + &ending(style, command)
+}
 
+/// Renders the `Where:` section, which describes `-h` and each flag that isn't hidden.
+fn flag_descriptions(style: Style, command: &Command) -> String {
+    let indent = style.indent;
     // The real client prints trailing spaces here.
     let spaces = if command.group == Group::Quorum { "   " } else { "" };
     let help_explanation = format!("Shows this text{spaces}");
-    text += &format_flag(indent, "Where: -h", &[help_explanation], command.column);
+    let mut text = format_flag(indent, "Where: -h", &[help_explanation], command.column);
 
     for flag in command.flags_of(style.vendor) {
         let declaration = flag.declaration();
@@ -36,7 +41,7 @@ pub fn render(style: Style, command: &Command) -> String {
         text.push('\n');
         text += &format_flag(indent, &name, &explanation, command.column);
     }
-    text + &ending(style, command)
+    text
 }
 
 /// Renders the command's syntax, and the blank lines that follow it.

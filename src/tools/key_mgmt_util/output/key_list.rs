@@ -23,14 +23,14 @@ pub fn parts(style: Style, answer: &Answer<Vec<Handle>>) -> impl Iterator<Item =
     }
 
     let chunk_starts = (0..handles.len()).step_by(HANDLES_PER_CHUNK);
-    let chunks = chunk_starts.map(move |first| lines(style, handles, first));
+    let chunks = chunk_starts.map(move |first| render_chunk(style, handles, first));
     let result =
         style.node_statuses(&answer.status) + &style.returned("Cfm3FindKey", answer.status.code);
     headings.into_iter().chain(chunks).chain([result])
 }
 
 /// Renders up to `HANDLES_PER_CHUNK` handles as a comma-separated list, starting at index `first`.
-fn lines(style: Style, handles: &[Handle], first: usize) -> String {
+fn render_chunk(style: Style, handles: &[Handle], first: usize) -> String {
     let Templates { handles_per_line, handles_indented, .. } = *style.templates;
     let mut text = String::new();
     for (index, handle) in handles.iter().enumerate().skip(first).take(HANDLES_PER_CHUNK) {
@@ -41,9 +41,11 @@ fn lines(style: Style, handles: &[Handle], first: usize) -> String {
         // Writing to a String does not fail.
         let _ = write!(text, "{handle}");
 
-        if index + 1 == handles.len() {
+        let ends_list = index + 1 == handles.len();
+        let ends_line = column + 1 == handles_per_line;
+        if ends_list {
             text += "\n";
-        } else if column + 1 == handles_per_line {
+        } else if ends_line {
             text += ", \n";
         } else {
             text += ", ";

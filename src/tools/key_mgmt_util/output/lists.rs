@@ -39,16 +39,23 @@ pub fn help_table(style: Style) -> String {
         for heading in headings {
             text += &format!("\n\n{indent}{heading}");
         }
-        for command in COMMANDS.iter().filter(|command| command.group == group) {
-            text += &row(command.name(), command.summary);
-        }
-        for (_, name) in
-            unsupported(style.vendor).filter(|(command_group, _)| *command_group == group)
-        {
+        text += &group_rows(group, style.vendor);
+    }
+    text + "\n\n"
+}
+
+/// Renders a row for each command in `group`, with the unsupported commands last.
+fn group_rows(group: Group, vendor: Vendor) -> String {
+    let mut text = String::new();
+    for command in COMMANDS.iter().filter(|command| command.group == group) {
+        text += &row(command.name(), command.summary);
+    }
+    for (command_group, name) in unsupported(vendor) {
+        if command_group == group {
             text += &row(name, &[" (not supported by kmu)"]);
         }
     }
-    text + "\n\n"
+    text
 }
 
 /// Lists the command names by group, wrapped to `width` columns.

@@ -239,16 +239,7 @@ fn polled_key(style: Style, polled: &Polled) -> String {
 
 /// Renders the result of `getAttribute`.
 fn attributes_read(style: Style, reply: &AttributesRead) -> String {
-    let indent = style.indent;
-    let mut text = String::new();
-    for (index, passed) in reply.attestations.iter().enumerate() {
-        // The first attestation covers the attributes' size, and has no heading.
-        if index > 0 {
-            text += &format!("\n{indent} Verifying attestation for value\n");
-        }
-        text += &keys::attested(indent, *passed);
-    }
-
+    let mut text = attestation_results(style.indent, &reply.attestations);
     match &reply.dump {
         Some(dump) if reply.written => {
             if let AttributeDump::All(attributes) = dump {
@@ -262,4 +253,16 @@ fn attributes_read(style: Style, reply: &AttributesRead) -> String {
         None => {}
     }
     text + &style.returned("Cfm3GetAttribute", reply.status.code)
+}
+
+fn attestation_results(indent: &str, attestations: &[bool]) -> String {
+    let mut text = String::new();
+    for (index, passed) in attestations.iter().enumerate() {
+        // The first attestation covers the attributes' size, and has no heading.
+        if index > 0 {
+            text += &format!("\n{indent} Verifying attestation for value\n");
+        }
+        text += &keys::attested(indent, *passed);
+    }
+    text
 }
