@@ -45,12 +45,7 @@ fn attributes(shown: &ShownKey, numbering: Numbering) -> Vec<(&'static str, Stri
     let mut attributes = vec![
         (numbering.title(), numbering.full(row.handle)),
         ("type", format!("{} {} key", row.class(), row.key_type)),
-        match row.size {
-            Some(KeySize::Bits(bits)) => ("size", format!("{bits} bits")),
-            Some(KeySize::Curve(name)) => ("curve", name.to_owned()),
-            Some(KeySize::ParameterSet(name)) => ("size", name.to_owned()),
-            None => ("size", String::from("unknown")),
-        },
+        size_attribute(row.size),
         ("label", or_none(row.label.clone())),
         ("ID", shown.id().unwrap_or_else(|| or_none(row.id.clone()))),
         ("owner", row.owner.clone()),
@@ -68,6 +63,15 @@ fn attributes(shown: &ShownKey, numbering: Numbering) -> Vec<(&'static str, Stri
         None => attributes.push(("damaged", String::from("the other attributes can't be read"))),
     }
     attributes
+}
+
+fn size_attribute(size: Option<KeySize>) -> (&'static str, String) {
+    match size {
+        Some(KeySize::Bits(bits)) => ("size", format!("{bits} bits")),
+        Some(KeySize::Curve(name)) => ("curve", name.to_owned()),
+        Some(KeySize::ParameterSet(name)) => ("size", name.to_owned()),
+        None => ("size", String::from("unknown")),
+    }
 }
 
 fn or_none(value: String) -> String {

@@ -34,17 +34,7 @@ pub fn lines(keys: &[ShownKey], numbering: Numbering, window: Window) -> Vec<Str
     let max_keys = window.rows.saturating_sub(RESERVED_ROWS).max(1);
     let (older, newest) = keys.split_at(keys.len().saturating_sub(max_keys));
 
-    let mut table = Table {
-        number: Column::new(numbering.title(), newest, |key| numbering.full(key.row.handle)),
-        kind: Column::new("key", newest, |key| kind(&key.row)),
-        label: Column::new("label", newest, |key| key.row.label.clone()),
-        notes: Column::new("notes", newest, |key| notes(key).join(", ")),
-    };
-    if table.width() > window.columns {
-        table.number =
-            Column::new(numbering.title(), newest, |key| numbering.short(key.row.handle));
-        table.shrink_to(window.columns);
-    }
+    let table = fitted_table(newest, numbering, window.columns);
 
     // Line 0 has the titles, and one line per key follows.
     let mut lines: Vec<_> = (0..=newest.len()).map(|index| table.line(index)).collect();
@@ -53,6 +43,21 @@ pub fn lines(keys: &[ShownKey], numbering: Numbering, window: Window) -> Vec<Str
         lines.extend(text::wrap(&footer, window.columns));
     }
     lines
+}
+
+/// Builds the table of `keys`, and narrows it if it is wider than `max_width`.
+fn fitted_table(keys: &[ShownKey], numbering: Numbering, max_width: usize) -> Table {
+    let mut table = Table {
+        number: Column::new(numbering.title(), keys, |key| numbering.full(key.row.handle)),
+        kind: Column::new("key", keys, |key| kind(&key.row)),
+        label: Column::new("label", keys, |key| key.row.label.clone()),
+        notes: Column::new("notes", keys, |key| notes(key).join(", ")),
+    };
+    if table.width() > max_width {
+        table.number = Column::new(numbering.title(), keys, |key| numbering.short(key.row.handle));
+        table.shrink_to(max_width);
+    }
+    table
 }
 
 impl Table {
