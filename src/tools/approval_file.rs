@@ -126,8 +126,7 @@ impl ApprovalTemplate {
 /// and then blames whatever follows.
 fn missing_lines(content: &str) -> Vec<String> {
     let lines: Vec<_> = content.lines().map(str::trim_start).collect();
-    let is_approval = |line: &&str| APPROVAL.iter().any(|field| line.starts_with(field.name));
-    let header_length = lines.iter().position(is_approval).unwrap_or(lines.len());
+    let header_length = lines.iter().take_while(|line| !is_approval_line(line)).count();
     let (header, approvals) = lines.split_at(header_length);
 
     let mut hints = Vec::new();
@@ -147,6 +146,10 @@ fn missing_lines(content: &str) -> Vec<String> {
         }
     }
     hints
+}
+
+fn is_approval_line(line: &str) -> bool {
+    APPROVAL.iter().any(|field| line.starts_with(field.name))
 }
 
 /// The first valid `Number of Approvals` in the lines of a header, or 0.

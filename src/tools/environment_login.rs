@@ -148,16 +148,21 @@ fn password_from_environment(presentation: Presentation) -> Result<Option<Word>,
     }
 
     let Some(file) = variable(environment::PASSWORD_FILE)? else { return Ok(None) };
-    let text = read_private(Path::new(&*file))
-        .map_err(|reason| format!("KMU_PASSWORD_FILE {}: {reason}", *file))?;
+    password_from_file(&file, presentation).map(Some)
+}
+
+/// Reads the password from the first line of `file`, the value of `KMU_PASSWORD_FILE`.
+fn password_from_file(file: &str, presentation: Presentation) -> Result<Word, String> {
+    let text = read_private(Path::new(file))
+        .map_err(|reason| format!("KMU_PASSWORD_FILE {file}: {reason}"))?;
     let password = Zeroizing::new(text.lines().next().unwrap_or_default().to_owned());
     // Don't submit an empty password: it would count toward locking the account.
     if password.is_empty() {
-        return Err(format!("KMU_PASSWORD_FILE {}: its first line is empty", *file));
+        return Err(format!("KMU_PASSWORD_FILE {file}: its first line is empty"));
     }
 
     check_password("the password in KMU_PASSWORD_FILE", &password, presentation);
-    Ok(Some(password))
+    Ok(password)
 }
 
 fn variable(name: &str) -> Result<Option<Zeroizing<String>>, String> {

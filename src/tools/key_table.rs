@@ -169,20 +169,32 @@ impl KeyTable {
     }
 
     pub fn to_text(&self) -> String {
-        // Build the lines column by column, padding each cell to the widest in its column.
+        // Build the title line and one line per key, column by column.
         let mut lines = vec![String::new(); 1 + self.rows.len()];
         for column in self.columns() {
-            let mut cells = vec![column.title.to_owned()];
-            cells.extend(self.rows.iter().map(|row| self.cell(&(column.value)(row))));
-
-            let width = cells.iter().map(|cell| cell.width()).max().unwrap_or_default();
-            for (line, cell) in lines.iter_mut().zip(&cells) {
-                let padding = " ".repeat(width - cell.width());
-                *line += &format!("{cell}{padding}  ");
+            for (line, cell) in lines.iter_mut().zip(self.padded_cells(column)) {
+                line.push_str(&cell);
+                line.push_str("  ");
             }
         }
 
         lines.iter().map(|line| line.trim_end().to_owned() + "\n").collect()
+    }
+
+    /// A column's title and then its cell for each key, all padded to the same width.
+    fn padded_cells(&self, column: &Column) -> Vec<String> {
+        let mut cells = vec![column.title.to_owned()];
+        for row in &self.rows {
+            let value = (column.value)(row);
+            cells.push(self.cell(&value));
+        }
+
+        let width = cells.iter().map(|cell| cell.width()).max().unwrap_or_default();
+        for cell in &mut cells {
+            let padding = " ".repeat(width - cell.width());
+            cell.push_str(&padding);
+        }
+        cells
     }
 
     fn json_object(&self, row: &Row) -> Value {

@@ -104,14 +104,24 @@ pub fn with_malformed_words(
 
     // Suspect the arguments from a joined word on, and those after a name such as `loginHSM`.
     let first_after_name = first_argument_after_name(words);
-    for (at, class) in secrecy[..words.len()].iter_mut().enumerate().skip(1) {
-        let follows_joined = takes_password && first_joined.is_some_and(|first| at >= first);
-        let follows_name = first_after_name.is_some_and(|first| at >= first);
-        if *class == Secrecy::Plain && (follows_joined || follows_name) {
+    if takes_password && let Some(first) = first_joined {
+        // The command's own name stays visible.
+        let first_argument = first.max(1);
+        mark_as_suspect(&mut secrecy[first_argument..words.len()]);
+    }
+    if let Some(first) = first_after_name {
+        mark_as_suspect(&mut secrecy[first..words.len()]);
+    }
+    secrecy
+}
+
+/// Turns each `Plain` word into a `Suspect` one. Known passwords stay `Secret`.
+fn mark_as_suspect(secrecy: &mut [Secrecy]) {
+    for class in secrecy {
+        if *class == Secrecy::Plain {
             *class = Secrecy::Suspect;
         }
     }
-    secrecy
 }
 
 /// Searches a command's arguments for a name that a password may follow, and returns the index in
@@ -150,8 +160,8 @@ fn masked(text: &str, source: Source) -> String {
 /// Returns the offset after the first name in `text` that a password may follow: that of a command,
 /// of an option such as `--password`, or of a variable such as `KMU_PASSWORD` or `HSM_PIN`.
 fn secret_start(text: &str, source: Source) -> Option<usize> {
-    let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"_-".contains(c));
-    let mut words = words.filter(|word| !word.is_empty()).peekable();
+    let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '_' && c != '-';
+    let mut words = text.split(is_separator).filter(|word| !word.is_empty()).peekable();
     let mut word_end = 0;
     while let Some(word) = words.next() {
         // `split` gives no offsets, so search from the end of the previous word.
