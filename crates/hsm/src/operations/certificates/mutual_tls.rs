@@ -70,15 +70,7 @@ impl MutualTls {
     /// and whether it is new to the node.
     fn register(&mut self, chain: String, node: NodeId) -> Outcome<Edited<(u8, bool)>> {
         if let Some(anchor) = self.anchors.iter_mut().find(|anchor| anchor.certificate == chain) {
-            // An anchor is wanted from its first registration until its first removal. Adding it to
-            // one more node during that time continues a change that is already approved.
-            let needs_approval = !anchor.is_wanted;
-            anchor.is_wanted = true;
-
-            let is_new_to_node = !anchor.nodes.contains(&node);
-            if is_new_to_node {
-                anchor.nodes.push(node);
-            }
+            let Edited { value: is_new_to_node, needs_approval } = anchor.add_node(node);
             return Ok(Edited { value: (anchor.reference, is_new_to_node), needs_approval });
         }
 
@@ -105,13 +97,7 @@ impl MutualTls {
             return Ok(Edited { value: false, needs_approval: false });
         };
 
-        let was_on_node = anchor.nodes.contains(&node);
-        anchor.nodes.retain(|other| *other != node);
-
-        // Only the first node to drop the anchor needs approval.
-        let needs_approval = anchor.is_wanted;
-        anchor.is_wanted = false;
-
+        let removal = anchor.remove_node(node);
         let was_last_anchor = self.anchors.iter().all(|anchor| !anchor.is_wanted);
         if self.is_enforced && was_last_anchor {
             let reason = "then no client could connect: end the enforcement of mutual TLS first";
@@ -120,7 +106,34 @@ impl MutualTls {
 
         // Forget the anchor once the last node has dropped it.
         self.anchors.retain(|anchor| !anchor.nodes.is_empty());
-        Ok(Edited { value: was_on_node, needs_approval })
+        Ok(removal)
+    }
+}
+
+impl TrustAnchor {
+    /// Registers this anchor on `node`. The value is whether it is new to the node.
+    fn add_node(&mut self, node: NodeId) -> Edited<bool> {
+        // An anchor is wanted from its first registration until its first removal. Adding it to
+        // one more node during that time continues a change that is already approved.
+        let needs_approval = !self.is_wanted;
+        self.is_wanted = true;
+
+        let is_new_to_node = !self.nodes.contains(&node);
+        if is_new_to_node {
+            self.nodes.push(node);
+        }
+        Edited { value: is_new_to_node, needs_approval }
+    }
+
+    /// Removes this anchor from `node`. The value is whether the node had it.
+    fn remove_node(&mut self, node: NodeId) -> Edited<bool> {
+        let was_on_node = self.nodes.contains(&node);
+        self.nodes.retain(|other| *other != node);
+
+        // Only the first node to drop the anchor needs approval.
+        let needs_approval = self.is_wanted;
+        self.is_wanted = false;
+        Edited { value: was_on_node, needs_approval }
     }
 }
 

@@ -203,16 +203,7 @@ impl Admitted<'_> {
         Answer::of(|| {
             self.check()?;
             let record = self.read_collection(Collection::of(handle))?;
-
-            // Decode only the requested object.
-            let mut objects = record::attributes(&record).ok_or(ReturnCode::RECORD_DAMAGED)?;
-            // This entry is the collection's handle counter, not an object.
-            objects.remove(&LAST_HANDLE_TAG);
-            let encoded = objects
-                .into_values()
-                .find(|encoded| handle_of(encoded) == Some(handle))
-                .ok_or(ReturnCode::INVALID_HANDLE)?;
-            Ok(decode_one(encoded).ok_or(ReturnCode::RECORD_DAMAGED)?)
+            decode_by_handle(&record, handle)
         })
     }
 
@@ -385,6 +376,18 @@ impl Admitted<'_> {
             Ok(handle)
         })
     }
+}
+
+/// Decodes one object of a serialized collection, without decoding the others.
+fn decode_by_handle(collection: &[u8], handle: Handle) -> Outcome<StoredCertificate> {
+    let mut objects = record::attributes(collection).ok_or(ReturnCode::RECORD_DAMAGED)?;
+    // This entry is the collection's handle counter, not an object.
+    objects.remove(&LAST_HANDLE_TAG);
+    let encoded = objects
+        .into_values()
+        .find(|encoded| handle_of(encoded) == Some(handle))
+        .ok_or(ReturnCode::INVALID_HANDLE)?;
+    Ok(decode_one(encoded).ok_or(ReturnCode::RECORD_DAMAGED)?)
 }
 
 /// Deletes the private objects of a user.

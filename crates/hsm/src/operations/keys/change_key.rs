@@ -27,32 +27,25 @@ impl Admitted<'_> {
     pub fn share_key(&mut self, handle: Handle, user: UserId, shared: bool) -> Answer<()> {
         self.prepare_audit_event(Action::Share, handle);
         self.answering(|hsm| {
-            let owner = hsm.user()?.id;
-            let users = hsm.session.state().read().users()?;
-            let row = users.iter().find(|row| row.id == user).ok_or(ReturnCode::UNKNOWN_USER)?;
-            if UserType::from_number(row.user_type) != Some(UserType::CryptoUser) {
-                return Err(ReturnCode::INVALID_USER_TYPE.into());
-            }
-            if user == owner {
-                return Err(ReturnCode::SHARED_WITH_OWNER.into());
-            }
-
+            hsm.check_can_share_with(user)?;
             hsm.change_key(Action::Share, handle, Self::open_own_key, |key| {
-                // A key can be shared with more than `MAX_USERS_SHARED` users when it is created.
-                // Such a key may keep or lose users, but not gain any.
-                let limit = MAX_USERS_SHARED.max(key.shared_with.len());
-                key.shared_with.retain(|other| *other != user);
-                if shared {
-                    key.shared_with.push(user);
-                    key.shared_with.sort_unstable();
-                }
-
-                if key.class == Class::Public || key.shared_with.len() > limit {
-                    return Err(ReturnCode::INVALID_PARAMETERS.into());
-                }
-                Ok(())
+                set_shared(key, user, shared)
             })
         })
+    }
+
+    /// Checks that `user` is a crypto user other than the logged-in one.
+    fn check_can_share_with(&self, user: UserId) -> Outcome<()> {
+        let owner = self.user()?.id;
+        let users = self.session.state().read().users()?;
+        let row = users.iter().find(|row| row.id == user).ok_or(ReturnCode::UNKNOWN_USER)?;
+        if UserType::from_number(row.user_type) != Some(UserType::CryptoUser) {
+            return Err(ReturnCode::INVALID_USER_TYPE.into());
+        }
+        if user == owner {
+            return Err(ReturnCode::SHARED_WITH_OWNER.into());
+        }
+        Ok(())
     }
 
     /// Sets an attribute of a token key. TRUSTED can be set only by crypto officers, all others
@@ -150,16 +143,7 @@ impl Admitted<'_> {
             if key.key_type == KeyType::Rsa {
                 outcome_if_rsa.clone()?;
             }
-
-            // Once set, WRAP_WITH_TRUSTED can't be cleared. Otherwise, the owner could remove the
-            // key's protection.
-            let is_being_cleared = key.booleans.has(attribute) && !value;
-            if attribute == Attribute::WrapWithTrusted && is_being_cleared {
-                return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
-            }
-
-            key.booleans = key.booleans.with(attribute, value);
-            Ok(())
+            set_boolean(key, attribute, value)
         })
     }
 
@@ -182,6 +166,35 @@ impl Admitted<'_> {
             if key.token { Ok(()) } else { Err(ReturnCode::INVALID_STATE.into()) }
         })
     }
+}
+
+fn set_boolean(key: &mut Key, attribute: Attribute, value: bool) -> Outcome<()> {
+    // Once set, WRAP_WITH_TRUSTED can't be cleared. Otherwise, the owner could remove the
+    // key's protection.
+    let is_being_cleared = key.booleans.has(attribute) && !value;
+    if attribute == Attribute::WrapWithTrusted && is_being_cleared {
+        return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
+    }
+
+    key.booleans = key.booleans.with(attribute, value);
+    Ok(())
+}
+
+/// Adds `user` to the key's sharing list, or removes them from it.
+fn set_shared(key: &mut Key, user: UserId, shared: bool) -> Outcome<()> {
+    // A key can be shared with more than `MAX_USERS_SHARED` users when it is created.
+    // Such a key may keep or lose users, but not gain any.
+    let limit = MAX_USERS_SHARED.max(key.shared_with.len());
+    key.shared_with.retain(|other| *other != user);
+    if shared {
+        key.shared_with.push(user);
+        key.shared_with.sort_unstable();
+    }
+
+    if key.class == Class::Public || key.shared_with.len() > limit {
+        return Err(ReturnCode::INVALID_PARAMETERS.into());
+    }
+    Ok(())
 }
 
 fn check_modifiable(key: &Key) -> Outcome<()> {

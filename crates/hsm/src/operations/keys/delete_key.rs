@@ -5,7 +5,7 @@ use crate::session::logged_in::LoggedIn;
 use crate::session::{Admitted, tokens};
 use crate::store::{self, KeyRow, Query, View};
 use crate::types::event::Action;
-use crate::types::{Answer, Attribute, Handle, NodeStatus, OpenKey, Outcome, Reason, ReturnCode};
+use crate::types::{Answer, Attribute, Handle, NodeStatus, Outcome, Reason, ReturnCode};
 
 /// What a store has under a handle. Comparing two snapshots reveals a concurrent change.
 #[derive(PartialEq)]
@@ -138,19 +138,27 @@ impl Admitted<'_> {
 
     /// Checks that the user may delete a key, and returns which store holds it.
     fn check_deletion(&self, handle: Handle) -> Outcome<Persistence> {
-        match self.open_own_key(handle) {
-            Ok(OpenKey { key, .. }) if !key.booleans.has(Attribute::Destroyable) => {
-                Err(Reason::NotDestroyable.into())
+        let open = match self.open_own_key(handle) {
+            Ok(open) => open,
+            Err(refusal) => {
+                // The owner may delete a key whose record is damaged, because the key is unusable.
+                if refusal.is(ReturnCode::RECORD_DAMAGED) && self.owns_token_key(handle)? {
+                    return Ok(Persistence::Token);
+                }
+                return Err(refusal);
             }
-            Ok(open) => Ok(Persistence::of(&open.key)),
-            // The owner may delete a key whose record is damaged, because the key is unusable.
-            Err(refusal) if refusal.is(ReturnCode::RECORD_DAMAGED) => {
-                let owner = self.session.state().read().key_owner(handle.0)?;
-                let is_owner = owner == Some(self.user()?.id.into());
-                if is_owner { Ok(Persistence::Token) } else { Err(refusal) }
-            }
-            Err(refusal) => Err(refusal),
+        };
+
+        if !open.key.booleans.has(Attribute::Destroyable) {
+            return Err(Reason::NotDestroyable.into());
         }
+        Ok(Persistence::of(&open.key))
+    }
+
+    /// Whether the logged-in user owns a token key. This doesn't decrypt the key's record.
+    fn owns_token_key(&self, handle: Handle) -> Outcome<bool> {
+        let owner = self.session.state().read().key_owner(handle.0)?;
+        Ok(owner == Some(self.user()?.id.into()))
     }
 }
 

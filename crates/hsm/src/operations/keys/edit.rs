@@ -121,7 +121,8 @@ impl Admitted<'_> {
         }
 
         let nodes = if before.token {
-            self.nodes.changed_on(handle, before.token)
+            let is_token = true;
+            self.nodes.changed_on(handle, is_token)
         } else {
             self.nodes.stored_on(&after)
         };

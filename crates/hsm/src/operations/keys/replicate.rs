@@ -52,11 +52,7 @@ impl Admitted<'_> {
 
         let source_users = self.session.state().read().users()?;
         let destination_users = destination.session.state().read().users()?;
-        replica.key.owner = map_user(replica.key.owner, &source_users, &destination_users)?;
-        for user in &mut replica.key.shared_with {
-            *user = map_user(*user, &source_users, &destination_users)?;
-        }
-        replica.key.shared_with.sort_unstable();
+        map_users(&mut replica.key, &source_users, &destination_users)?;
 
         if !destination.is_officer()? && destination.user()?.id != replica.key.owner {
             return Err(ReturnCode::ACCESS_DENIED.into());
@@ -114,6 +110,16 @@ impl Admitted<'_> {
         }
         Ok(None)
     }
+}
+
+/// Replaces the IDs of the key's owner and other users with their IDs in the destination.
+fn map_users(key: &mut Key, source: &[UserRow], destination: &[UserRow]) -> Outcome<()> {
+    key.owner = map_user(key.owner, source, destination)?;
+    for user in &mut key.shared_with {
+        *user = map_user(*user, source, destination)?;
+    }
+    key.shared_with.sort_unstable();
+    Ok(())
 }
 
 /// Maps the ID of a source user to that of the destination's user with the same name and type.

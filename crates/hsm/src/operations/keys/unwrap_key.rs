@@ -158,17 +158,25 @@ impl Admitted<'_> {
             plaintext
         };
 
-        // The unwrapping key may impose attributes on the new key. The built-in one has none.
-        let mut template = template.clone();
-        if request.unwrapping_key != KEY_ENCRYPTION_KEY {
-            let unwrapping_key = self.open_key(request.unwrapping_key)?.key;
-            template.booleans =
-                unwrapping_key.template(Attribute::UnwrapTemplate).apply(template.booleans);
-        }
-
+        let template = self.apply_unwrap_template(template, request.unwrapping_key)?;
         let unwrapped_key =
             self.new_unwrapped(request.class, request.key_type, bytes, &template, owner)?;
         self.create_key(unwrapped_key)
+    }
+
+    /// Returns `template` with the attributes that `unwrapping_key` imposes on the keys that it
+    /// unwraps. The built-in key imposes none.
+    fn apply_unwrap_template(
+        &self,
+        template: &KeyTemplate,
+        unwrapping_key: Handle,
+    ) -> Outcome<KeyTemplate> {
+        let mut template = template.clone();
+        if unwrapping_key != KEY_ENCRYPTION_KEY {
+            let imposed = self.open_key(unwrapping_key)?.key.template(Attribute::UnwrapTemplate);
+            template.booleans = imposed.apply(template.booleans);
+        }
+        Ok(template)
     }
 
     /// Returns the material of an unwrapping key, and consumes any quorum tokens needed to use it.
@@ -220,22 +228,9 @@ impl Admitted<'_> {
             return Err(failed("the key was wrapped with a different mechanism"));
         }
 
-        let iv = header.initialization_vector.clone();
-        let how = WrapMechanism {
-            mechanism: header.mechanism,
-            hash: header.hash,
-            initialization_vector: if iv.is_empty() { None } else { Some(iv) },
-            additional_data: request.how.additional_data.clone(),
-            tag_length: header.tag_length,
-        };
+        let how = mechanism_from_header(&header, request);
         let plaintext = self.unwrap(&how, unwrapping, wrapped)?;
-
-        // The plaintext starts with the header's digest, which reveals an altered header.
-        let (digest, material) =
-            plaintext.split_at_checked(DIGEST_LENGTH).ok_or(ReturnCode::UNWRAP_FAILED)?;
-        if digest != Sha256::digest(header_bytes).as_slice() {
-            return Err(ReturnCode::UNWRAP_FAILED.into());
-        }
+        let material = strip_header_digest(&plaintext, header_bytes)?;
 
         let WrapHeader { class, key_type, .. } = header;
         let template = self.template_from_header(request, header);
@@ -273,29 +268,57 @@ impl Admitted<'_> {
     ) -> Outcome<OpenKey> {
         match class {
             Class::Secret => self.new_secret(key_type, bytes, template, owner),
-            Class::Private => {
-                let private_key = PrivateKey::from_der(&bytes)
-                    .map_err(|error| Refusal::arguments(explain_unwrapped(&bytes, error)))?;
-                if template
-                    .public_key_info
-                    .as_ref()
-                    .is_some_and(|info| *info != private_key.public.der)
-                {
-                    return Err(Reason::OtherPublicKey.into());
-                }
-
-                let unwrapped = self.new_private(private_key, template, owner)?;
-                // For an EC key, `modulus_bits` holds the curve's NID.
-                let curve_matches =
-                    template.curve.is_none_or(|curve| curve.nid == unwrapped.key.modulus_bits);
-                if unwrapped.key.key_type != key_type || !curve_matches {
-                    return Err(Refusal::arguments(KEY_TYPE_MISMATCH));
-                }
-                Ok(unwrapped)
-            }
+            Class::Private => self.new_unwrapped_private(key_type, &bytes, template, owner),
             Class::Public => Err(Refusal::arguments(UNSUPPORTED_CLASS)),
         }
     }
+
+    fn new_unwrapped_private(
+        &self,
+        key_type: KeyType,
+        der: &[u8],
+        template: &KeyTemplate,
+        owner: UserId,
+    ) -> Outcome<OpenKey> {
+        let private_key = PrivateKey::from_der(der)
+            .map_err(|error| Refusal::arguments(explain_unwrapped(der, error)))?;
+        if let Some(expected) = &template.public_key_info
+            && *expected != private_key.public.der
+        {
+            return Err(Reason::OtherPublicKey.into());
+        }
+
+        let unwrapped = self.new_private(private_key, template, owner)?;
+        // For an EC key, `modulus_bits` holds the curve's NID.
+        let curve_matches =
+            template.curve.is_none_or(|curve| curve.nid == unwrapped.key.modulus_bits);
+        if unwrapped.key.key_type != key_type || !curve_matches {
+            return Err(Refusal::arguments(KEY_TYPE_MISMATCH));
+        }
+        Ok(unwrapped)
+    }
+}
+
+/// Returns the mechanism that `header` records, with the additional data from `request`.
+fn mechanism_from_header(header: &WrapHeader, request: &UnwrapKey) -> WrapMechanism {
+    let iv = header.initialization_vector.clone();
+    WrapMechanism {
+        mechanism: header.mechanism,
+        hash: header.hash,
+        initialization_vector: if iv.is_empty() { None } else { Some(iv) },
+        additional_data: request.how.additional_data.clone(),
+        tag_length: header.tag_length,
+    }
+}
+
+/// Returns the key material that follows the header's digest. Fails if the header was altered.
+fn strip_header_digest<'a>(plaintext: &'a [u8], header_bytes: &[u8]) -> Outcome<&'a [u8]> {
+    let (digest, material) =
+        plaintext.split_at_checked(DIGEST_LENGTH).ok_or(ReturnCode::UNWRAP_FAILED)?;
+    if digest != Sha256::digest(header_bytes).as_slice() {
+        return Err(ReturnCode::UNWRAP_FAILED.into());
+    }
+    Ok(material)
 }
 
 /// The length of the DER key at the start of `padded`.

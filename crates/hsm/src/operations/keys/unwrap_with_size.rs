@@ -6,7 +6,9 @@ use zeroize::Zeroizing;
 use crate::crypto::wrap::{self, Mechanism, Parameters};
 use crate::session::Admitted;
 use crate::types::event::Action;
-use crate::types::{Answer, Attribute, Class, Handle, KeyOptions, KeyType, Outcome, Refusal};
+use crate::types::{
+    Answer, Attribute, Class, Handle, KeyOptions, KeyType, OpenKey, Outcome, Refusal,
+};
 
 /// The block length of AES key wrap in bytes. Zero padding must be shorter than one block.
 const BLOCK_LENGTH: usize = 8;
@@ -39,28 +41,7 @@ impl Admitted<'_> {
     pub fn unwrap_with_size(&mut self, request: &UnwrapWithSize) -> Answer<Handle> {
         let mut answer = self.answering(|hsm| {
             hsm.prepare_new_key_event(Action::Unwrap, !request.options.session);
-            let owner = hsm.user()?.id;
-            let key_type = u8::try_from(request.key_type).ok().and_then(KeyType::from_number);
-            let key_type = key_type.ok_or_else(|| {
-                Refusal::arguments(format!("{} is not the type of a key", request.key_type))
-            })?;
-
-            let padded = hsm.unwrap_padded(request)?;
-            let bytes = strip_zero_padding(padded, request.size)?;
-
-            let class = match key_type {
-                KeyType::Rsa | KeyType::Dsa | KeyType::Ec => Class::Private,
-                _ => Class::Secret,
-            };
-
-            let template = hsm.template(&request.options, class, key_type);
-            let unwrapped = hsm.new_unwrapped(class, key_type, bytes, &template, owner)?;
-            if key_type == KeyType::Rsa
-                && let Some(bits) = request.modulus_bits
-                && bits != unwrapped.key.modulus_bits
-            {
-                return Err(Refusal::arguments("the modulus has another length"));
-            }
+            let unwrapped = hsm.unwrap_and_check_size(request)?;
             let (handle, _statuses) = hsm.create_key(unwrapped)?;
             Ok((handle, Vec::new()))
         });
@@ -68,6 +49,33 @@ impl Admitted<'_> {
         // The response to `unwrap_with_size` has no per-node statuses, because they aren't printed.
         answer.status.nodes = None;
         answer
+    }
+
+    /// Unwraps a key and checks its type and size, without storing it.
+    fn unwrap_and_check_size(&mut self, request: &UnwrapWithSize) -> Outcome<OpenKey> {
+        let owner = self.user()?.id;
+        let key_type = u8::try_from(request.key_type).ok().and_then(KeyType::from_number);
+        let key_type = key_type.ok_or_else(|| {
+            Refusal::arguments(format!("{} is not the type of a key", request.key_type))
+        })?;
+
+        let padded = self.unwrap_padded(request)?;
+        let bytes = strip_zero_padding(padded, request.size)?;
+
+        let class = match key_type {
+            KeyType::Rsa | KeyType::Dsa | KeyType::Ec => Class::Private,
+            _ => Class::Secret,
+        };
+
+        let template = self.template(&request.options, class, key_type);
+        let unwrapped = self.new_unwrapped(class, key_type, bytes, &template, owner)?;
+        if key_type == KeyType::Rsa
+            && let Some(bits) = request.modulus_bits
+            && bits != unwrapped.key.modulus_bits
+        {
+            return Err(Refusal::arguments("the modulus has another length"));
+        }
+        Ok(unwrapped)
     }
 
     /// Decrypts the wrapped key, without removing any zero padding.

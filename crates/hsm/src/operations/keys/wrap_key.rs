@@ -91,12 +91,7 @@ impl Admitted<'_> {
             }
             plaintext.extend_from_slice(&exported.material);
 
-            // This mechanism needs whole blocks and adds no padding, so pad a private key with
-            // zeros. The zeros are harmless, because DER encodes its own length.
-            let needs_zero_padding = method.mechanism == Mechanism::NistAesWrapNoPad
-                && exported.key.class == Class::Private
-                && hsm.session.client() == ClientSdk::Five;
-            if needs_zero_padding {
+            if hsm.needs_zero_padding(&exported.key, method.mechanism) {
                 let padded_length = plaintext.len().next_multiple_of(BLOCK_LENGTH);
                 plaintext.resize(padded_length, 0);
             }
@@ -111,6 +106,14 @@ impl Admitted<'_> {
             let length = wrapped.len();
             Ok(WrappedKey { file: [header, wrapped].concat(), length, drawn_vector: generated_iv })
         })
+    }
+
+    /// Whether to pad `key` with zeros, because `mechanism` needs whole blocks and adds no padding.
+    /// The zeros are harmless after a private key, because DER encodes its own length.
+    fn needs_zero_padding(&self, key: &Key, mechanism: Mechanism) -> bool {
+        mechanism == Mechanism::NistAesWrapNoPad
+            && key.class == Class::Private
+            && self.session.client() == ClientSdk::Five
     }
 
     /// Wraps one of the user's keys with a cipher such as AES-GCM, and returns just the ciphertext.
@@ -147,23 +150,12 @@ impl Admitted<'_> {
         wrapping_key: Handle,
         scheme: &CipherScheme,
     ) -> Answer<Vec<u8>> {
-        let block_length = match scheme {
-            // An AES block is twice as long as a key wrap block.
-            CipherScheme::Ecb | CipherScheme::Cbc(_) => 2 * BLOCK_LENGTH,
-            CipherScheme::KeyWrap(Mechanism::NistAesWrapNoPad) => BLOCK_LENGTH,
-            // The key isn't padded for the other schemes.
-            _ => 1,
-        };
-
         self.prepare_audit_event(Action::Wrap, key);
         self.answering_locally(|hsm| {
             hsm.check_cipher(scheme)?;
             let (exported, wrapping_secret) = hsm.keys_to_wrap(key, wrapping_key)?;
 
-            let mut padded =
-                Zeroizing::new(vec![0; exported.material.len().next_multiple_of(block_length)]);
-            padded[..exported.material.len()].copy_from_slice(&exported.material);
-
+            let padded = pad_with_zeros(&exported.material, scheme);
             let ciphertext = block_stream::encrypt_or_decrypt(
                 scheme,
                 wrapping_secret.as_key(),
@@ -240,6 +232,21 @@ impl Admitted<'_> {
             _ => Err(Reason::NoWrappingKey(handle).into()),
         }
     }
+}
+
+/// Returns a copy of `material`, padded with zeros if `scheme` needs whole blocks.
+fn pad_with_zeros(material: &[u8], scheme: &CipherScheme) -> Zeroizing<Vec<u8>> {
+    let block_length = match scheme {
+        // An AES block is twice as long as a key wrap block.
+        CipherScheme::Ecb | CipherScheme::Cbc(_) => 2 * BLOCK_LENGTH,
+        CipherScheme::KeyWrap(Mechanism::NistAesWrapNoPad) => BLOCK_LENGTH,
+        // The key isn't padded for the other schemes.
+        _ => 1,
+    };
+
+    let mut padded = Zeroizing::new(vec![0; material.len().next_multiple_of(block_length)]);
+    padded[..material.len()].copy_from_slice(material);
+    padded
 }
 
 /// A wrapping key's material, which is zeroized on drop.

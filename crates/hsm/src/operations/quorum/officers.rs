@@ -173,16 +173,11 @@ impl Admitted<'_> {
 
         // The client sets the quorum size on each node in turn. If it already equals `m_value`,
         // succeed without requiring approval again.
-        let old_m_value = quorum_sizes[index];
-        if old_m_value == m_value {
+        if quorum_sizes[index] == m_value {
             return Ok(());
         }
 
-        // The quorum for changing quorums normally approves this. But a smaller group of officers
-        // must not be able to lower a larger quorum, so that one approves its own reduction.
-        let is_lowered = m_value < old_m_value;
-        let is_larger_quorum = old_m_value > quorum_sizes[index_of(QUORUM)?];
-        let approving_subject = if is_lowered && is_larger_quorum { subject } else { QUORUM };
+        let approving_subject = subject_that_approves(subject, m_value, quorum_sizes)?;
         let quorum = officers_quorum(&change.read(), &login.cluster_key, approving_subject)?;
         permit.require_officers(approving_subject, quorum.m_value, quorum.users);
         permit.redeem(&change, login, now)?;
@@ -208,6 +203,21 @@ impl Admitted<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns the subject whose quorum must approve setting the quorum of `subject` to `new_m_value`.
+///
+/// That is normally [`QUORUM`]. But a smaller group of officers must not be able to lower a larger
+/// quorum, so the larger quorum approves its own reduction.
+fn subject_that_approves(
+    subject: QuorumSubject,
+    new_m_value: u8,
+    quorum_sizes: [u8; 3],
+) -> Outcome<QuorumSubject> {
+    let old_m_value = quorum_sizes[index_of(subject)?];
+    let is_lowered = new_m_value < old_m_value;
+    let is_larger_quorum = old_m_value > quorum_sizes[index_of(QUORUM)?];
+    if is_lowered && is_larger_quorum { Ok(subject) } else { Ok(QUORUM) }
 }
 
 /// Returns which officers can approve a kind of change, such as `USERS`, and how many must do so.

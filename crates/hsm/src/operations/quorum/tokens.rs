@@ -186,19 +186,25 @@ impl Admitted<'_> {
             // An officer's token file has one token per node. Skip those for other nodes.
             tokens.retain(|token| token.is_valid_on(hsm.nodes.session_node()));
 
-            let mut quorums = Vec::new();
-            for token in &tokens {
-                hsm.check_requester(token.service)?;
-                quorums.push(hsm.quorum(token.service, token.key)?);
-            }
-            if quorums.is_empty() {
-                return Err(ReturnCode::TOKEN_UNKNOWN.into());
-            }
-
+            let quorums = hsm.quorums_of(&tokens)?;
             let rows = hsm.session.state().read().users()?;
             let approvers = verify_approvals(approvals, records, &rows, &quorums, cluster_key)?;
             hsm.add_approvers(&tokens, &approvers)
         })
+    }
+
+    /// Returns each token's quorum. Fails if there are no tokens, or if the logged-in user has the
+    /// wrong type for one of them.
+    fn quorums_of(&self, tokens: &[Token]) -> Outcome<Vec<Quorum>> {
+        let mut quorums = Vec::new();
+        for token in tokens {
+            self.check_requester(token.service)?;
+            quorums.push(self.quorum(token.service, token.key)?);
+        }
+        if quorums.is_empty() {
+            return Err(ReturnCode::TOKEN_UNKNOWN.into());
+        }
+        Ok(quorums)
     }
 
     /// Records that `approvers` have approved each of the `tokens`, in one transaction.

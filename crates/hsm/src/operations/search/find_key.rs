@@ -291,17 +291,23 @@ impl Admitted<'_> {
             self.session.state().prefetch(&[Query::FindMatches(&search, limit)]);
         }
 
-        let is_allowed_officer = open_to == OpenTo::CryptoUsersAndOfficers && self.is_officer()?;
-        if !is_allowed_officer {
-            // Fails unless a crypto user is logged in.
-            self.user()?;
-        }
+        self.check_may_search(open_to)?;
 
         // Keys can be shared only with crypto users, so nothing matches any other user.
         if !self.are_crypto_users(&request.shared_with)? {
             return Ok(KeyPage { handles: Vec::new(), total: 0 });
         }
         self.run_search(request, &search, limit)
+    }
+
+    fn check_may_search(&self, open_to: OpenTo) -> Outcome<()> {
+        if open_to == OpenTo::CryptoUsersAndOfficers && self.is_officer()? {
+            return Ok(());
+        }
+
+        // Fails unless a crypto user is logged in.
+        self.user()?;
+        Ok(())
     }
 
     /// Reads up to `limit` matches from each store that `request` covers, and counts the rest.
@@ -347,12 +353,6 @@ impl Admitted<'_> {
         let check_value = request.check_value.as_ref();
         let other_users = request.shared_with.iter().copied().filter(|other| *other != login.user);
 
-        // Hide ML-DSA keys from the SDK 3 tools, which don't support them.
-        let mut hidden_types: Vec<_> = hidden.iter().map(|key_type| key_type.number()).collect();
-        if self.session.client() == ClientSdk::Three {
-            hidden_types.push(ML_DSA);
-        }
-
         KeySearch {
             filter: KeyFilter {
                 visible_to: if is_officer { None } else { Some(visible_to(login.user)) },
@@ -366,9 +366,19 @@ impl Admitted<'_> {
                 check_value: check_value.map(|value| check_value_mac(value, &login.cluster_key)),
             },
             also_visible_to: other_users.map(visible_to).collect(),
-            hidden_types,
+            hidden_types: self.hidden_type_numbers(hidden),
             owner: None,
         }
+    }
+
+    /// Returns the numbers of the key types to leave out of a search, which include `hidden`.
+    fn hidden_type_numbers(&self, hidden: &[KeyType]) -> Vec<u8> {
+        let mut numbers: Vec<_> = hidden.iter().map(|key_type| key_type.number()).collect();
+        // Hide ML-DSA keys from the SDK 3 tools, which don't support them.
+        if self.session.client() == ClientSdk::Three {
+            numbers.push(ML_DSA);
+        }
+        numbers
     }
 
     /// Checks that the logged-in user may list the keys of `user`, and that `user` exists on the

@@ -2,7 +2,9 @@
 
 use crate::crypto::asymmetric::Algorithm;
 use crate::crypto::curve;
+use crate::crypto::random::Random;
 use crate::crypto::signature::{self, Mechanism, Verdict};
+use crate::crypto::signing_key::SigningKey;
 use crate::operations::usage::signature_scheme::SignatureScheme;
 use crate::session::{Admitted, Session};
 use crate::types::{
@@ -29,16 +31,10 @@ impl Admitted<'_> {
             let no_further_check = |_: &Key| Ok(());
             hsm.sign_with_permit(handle, no_further_check, |session, open| {
                 let (signer, random) = session.signing_key(handle, &open.material)?;
-                let mut signature = signer.sign(mechanism, message, random)?;
-                // To test how a script handles it, an ECDSA signature may be padded with zeros.
-                if let Some(length) = padded_length {
-                    // Some signatures leave no room for padding, so sign until one does.
-                    while signature.len() >= length {
-                        signature = signer.sign(mechanism, message, random)?;
-                    }
-                    signature.resize(length, 0);
+                match padded_length {
+                    Some(length) => sign_padded(signer, mechanism, message, length, random),
+                    None => Ok(signer.sign(mechanism, message, random)?),
                 }
-                Ok(signature)
             })
         });
 
@@ -143,6 +139,24 @@ impl Admitted<'_> {
         self.redeem(&mut permit)?;
         let signature = sign(self.session, &open)?;
         Ok((signature, self.nodes.held_on(&open.key, ReturnCode::NOT_SYNCHRONIZED)))
+    }
+}
+
+/// Returns a signature padded with zeros to `length` bytes, to test how a script handles that.
+fn sign_padded(
+    signer: &SigningKey,
+    mechanism: &Mechanism,
+    message: &[u8],
+    length: usize,
+    random: &mut Random,
+) -> Outcome<Vec<u8>> {
+    // Some signatures leave no room for padding, so sign until one does.
+    loop {
+        let mut signature = signer.sign(mechanism, message, random)?;
+        if signature.len() < length {
+            signature.resize(length, 0);
+            return Ok(signature);
+        }
     }
 }
 

@@ -126,22 +126,27 @@ impl Admitted<'_> {
         attempt: Attempt<'_>,
     ) -> Outcome<Vec<UserRow>> {
         self.check()?;
-
-        // An existing login blocks a new one, unless its user has been deleted in the meantime.
-        if self.session.login().is_ok() {
-            match self.login() {
-                Ok(_) => return Err(ReturnCode::ALREADY_LOGGED_IN.into()),
-                Err(refusal) if refusal.is(ReturnCode::NOT_LOGGED_IN) => {
-                    self.session.end_login()?
-                }
-                Err(refusal) => return Err(refusal),
-            }
-        }
+        self.ensure_logged_out()?;
 
         self.session.state().prefetch(&[Query::HasCopies]);
         let (login, users) = self.session.authenticate(login_type, name, password, attempt)?;
         self.session.start_login(login);
         Ok(users)
+    }
+
+    /// Fails if a user is logged in. If that user has been deleted, ends the login instead.
+    fn ensure_logged_out(&mut self) -> Outcome<()> {
+        if self.session.login().is_err() {
+            return Ok(());
+        }
+
+        // Unlike the check above, this also verifies that the user still exists.
+        let Err(refusal) = self.login() else { return Err(ReturnCode::ALREADY_LOGGED_IN.into()) };
+        if !refusal.is(ReturnCode::NOT_LOGGED_IN) {
+            return Err(refusal);
+        }
+        self.session.end_login()?;
+        Ok(())
     }
 
     /// Returns the result of a login on each node. The login has already succeeded on the session's

@@ -153,16 +153,7 @@ impl Admitted<'_> {
             .find(|row| users::is_named(row, login_type, name))
             .ok_or(ReturnCode::UNKNOWN_USER)?;
 
-        let cluster_key = &self.login()?.cluster_key;
-        let account = account_of(user, cluster_key)?;
-        for version in &versions {
-            let version = version.as_ref().ok_or(Reason::NotEverywhere)?;
-            if account_of(version, cluster_key)? != account
-                || !same_password_and_lockout(version, user)
-            {
-                return Err(Reason::NotEverywhere.into());
-            }
-        }
+        check_same_everywhere(user, &versions, &self.login()?.cluster_key)?;
         Ok(user.clone())
     }
 
@@ -179,6 +170,23 @@ impl Admitted<'_> {
         }
         Ok(versions)
     }
+}
+
+/// Checks that each node's version of `user` exists, with the same account, password and lockout.
+fn check_same_everywhere(
+    user: &UserRow,
+    versions: &[Option<UserRow>],
+    cluster_key: &SealingKey,
+) -> Outcome<()> {
+    let account = account_of(user, cluster_key)?;
+    for version in versions {
+        let version = version.as_ref().ok_or(Reason::NotEverywhere)?;
+        if account_of(version, cluster_key)? != account || !same_password_and_lockout(version, user)
+        {
+            return Err(Reason::NotEverywhere.into());
+        }
+    }
+    Ok(())
 }
 
 pub(crate) fn has_name(row: &UserRow, name: &str) -> bool {

@@ -109,16 +109,7 @@ impl Admitted<'_> {
             hsm.change_users(ApprovalRule::Once, Some(node), |change, cluster_key, random| {
                 check_new_user(&change.read(), node, name)?;
 
-                let on_other_node = change.read().users()?.into_iter().find(|user| {
-                    user.name.eq_ignore_ascii_case(name)
-                        && users::user_type(user) == Some(user_type)
-                });
-
-                let (id, name) = match on_other_node {
-                    Some(user) => (user.id, user.name),
-                    None => (next_id(change)?, name.to_ascii_lowercase()),
-                };
-
+                let (id, name) = assign_id_and_name(change, user_type, name)?;
                 let row = credentials.password.row(id, &name, user_type, cluster_key, random)?;
                 credentials.with_second_factor(row, change, cluster_key, random)
             })
@@ -313,6 +304,20 @@ impl Admitted<'_> {
     }
 }
 
+/// Returns a new user's ID and stored name. If another node already has the user, both are reused.
+fn assign_id_and_name(
+    change: &Change<'_>,
+    user_type: UserType,
+    name: &str,
+) -> Outcome<(UserId, String)> {
+    for user in change.read().users()? {
+        if user.name.eq_ignore_ascii_case(name) && users::user_type(&user) == Some(user_type) {
+            return Ok((user.id, user.name));
+        }
+    }
+    Ok((next_id(change)?, name.to_ascii_lowercase()))
+}
+
 impl Credentials {
     /// Copies a user's public key from the `old` row to the `new` one, unless these credentials
     /// remove it. A user's second factor and quorum key are the same public key, so removing the
@@ -393,6 +398,16 @@ fn reread_user(change: &Change<'_>, node: NodeId, user: UserId) -> Outcome<UserR
 /// Checks that deleting a user won't make any key unusable. The user must own no keys, and each key
 /// that is shared with them must still be able to reach its quorum without them.
 fn check_keys_stay_usable(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcome<()> {
+    check_quorums_without(view, user, cluster_key)?;
+
+    let owned_count =
+        view.count_matches(&KeySearch { owner: Some(user), ..KeySearch::default() })?;
+
+    if owned_count > 0 { Err(ReturnCode::USER_OWNS_KEYS.into()) } else { Ok(()) }
+}
+
+/// Checks that each key that is shared with `user` can reach its quorum without them.
+fn check_quorums_without(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcome<()> {
     let mut remaining_users = view.users()?;
     remaining_users.retain(|row| row.id != user);
 
@@ -415,11 +430,7 @@ fn check_keys_stay_usable(view: &View<'_>, user: UserId, cluster_key: &SealingKe
             return Err(Refusal::explained(ReturnCode::M_VALUE_TOO_LARGE, reason));
         }
     }
-
-    let owned_count =
-        view.count_matches(&KeySearch { owner: Some(user), ..KeySearch::default() })?;
-
-    if owned_count > 0 { Err(ReturnCode::USER_OWNS_KEYS.into()) } else { Ok(()) }
+    Ok(())
 }
 
 /// Replaces every node's own version of a user with one shared `row`.
