@@ -265,19 +265,25 @@ impl Admitted<'_> {
             return Ok(login);
         }
 
-        // An earlier request's check still holds if the database hasn't changed since.
-        let node = self.nodes.session_node();
-        let cache = self.session.cache()?;
-        let is_check_cached = cache.as_ref().is_some_and(|cache| cache.is_user_confirmed_on(node));
-        if !is_check_cached {
-            login.check(&self.session.state().read(), node)?;
-            if let Some(mut cache) = cache {
-                cache.confirm_user_on(node);
-            }
-        }
-
+        self.confirm_user_exists(login)?;
         self.is_user_confirmed.set(true);
         Ok(login)
+    }
+
+    /// Checks that the user of `login` still exists on the session's node.
+    fn confirm_user_exists(&self, login: &Login) -> Outcome<()> {
+        let node = self.nodes.session_node();
+        let cache = self.session.cache()?;
+        // An earlier request's check still holds if the database hasn't changed since.
+        if cache.as_ref().is_some_and(|cache| cache.is_user_confirmed_on(node)) {
+            return Ok(());
+        }
+
+        login.check(&self.session.state().read(), node)?;
+        if let Some(mut cache) = cache {
+            cache.confirm_user_on(node);
+        }
+        Ok(())
     }
 
     /// Returns the logged-in user. Fails unless that is a crypto user.

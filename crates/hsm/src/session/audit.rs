@@ -200,13 +200,8 @@ impl Admitted<'_> {
             return;
         }
 
-        // Write one event for each distinct return code.
         let statuses = node_statuses();
-        let mut codes: Vec<_> = statuses.iter().map(|status| status.code).collect();
-        codes.sort_unstable_by_key(|code| code.0);
-        codes.dedup();
-
-        for code in codes {
+        for code in distinct_codes(&statuses) {
             // New keys are logged in the transaction that stores them. So a successful key creation
             // gets this far only if the key already existed, and then there is nothing to log.
             let key_existed = code.is_success() && event.action.makes_keys();
@@ -219,6 +214,13 @@ impl Admitted<'_> {
             let _ = self.session.state().add_event_autocommit(self.nodes.now(), &text);
         }
     }
+}
+
+fn distinct_codes(statuses: &[NodeStatus]) -> Vec<ReturnCode> {
+    let mut codes: Vec<_> = statuses.iter().map(|status| status.code).collect();
+    codes.sort_unstable_by_key(|code| code.0);
+    codes.dedup();
+    codes
 }
 
 /// Replaces control characters and line separators, which could forge log lines, and truncates

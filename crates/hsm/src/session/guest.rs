@@ -45,20 +45,25 @@ impl Cluster {
         // public keys.
         let real_cluster = std::mem::replace(session.stores.state_mut(), Store::in_memory()?);
         session.public_keys = Some(real_cluster);
-
-        // Use up the handle with `LAST_SERIAL`, so that the guest's handles continue from there.
-        let node = 0;
-        let mut allocator = HandleAllocator::new(&[Handle::new(node, LAST_SERIAL)]);
-        allocator.take(node);
-
-        let change = session.stores.state_mut().change()?;
-        change.put_user(&guest_user())?;
-        allocator.save(&change, &MacKey::new(&guest_key))?;
-        change.commit()?;
+        set_up_guest_cluster(session.stores.state_mut(), &guest_key)?;
 
         session.login = Some(Login::new(GUEST, UserType::CryptoUser, String::new(), guest_key));
         Ok(session)
     }
+}
+
+/// Adds the guest user and a handle allocator to the empty store `state`.
+fn set_up_guest_cluster(state: &mut Store, guest_key: &SealingKey) -> Result<(), StartError> {
+    // Use up the handle with `LAST_SERIAL`, so that the guest's handles continue from there.
+    let node = 0;
+    let mut allocator = HandleAllocator::new(&[Handle::new(node, LAST_SERIAL)]);
+    allocator.take(node);
+
+    let change = state.change()?;
+    change.put_user(&guest_user())?;
+    allocator.save(&change, &MacKey::new(guest_key))?;
+    change.commit()?;
+    Ok(())
 }
 
 /// The row of the only user in a guest's in-memory cluster.

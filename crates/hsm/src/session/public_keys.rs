@@ -146,10 +146,10 @@ fn refresh(state: &mut Store, cluster_key: &SealingKey) -> Outcome<()> {
     }
 
     state.transact(|change| {
-        for (handle, copy) in find_corrections(&change.read(), cluster_key)? {
-            match copy {
-                Some(copy) => change.set_copy(handle, &copy)?,
-                None => change.delete_copy(handle)?,
+        for correction in find_corrections(&change.read(), cluster_key)? {
+            match correction {
+                Correction::Write { handle, copy } => change.set_copy(handle, &copy)?,
+                Correction::Delete { handle } => change.delete_copy(handle)?,
             }
         }
 
@@ -158,25 +158,31 @@ fn refresh(state: &mut Store, cluster_key: &SealingKey) -> Outcome<()> {
     })
 }
 
-/// Finds the unencrypted public key copies that are missing or out of date. Returns each key's
-/// handle with the copy to write, or with `None` if its copy should be deleted.
-fn find_corrections(
-    view: &View<'_>,
-    cluster_key: &SealingKey,
-) -> Outcome<Vec<(u64, Option<Vec<u8>>)>> {
+/// A change to the unencrypted copy of a public key.
+enum Correction {
+    Write { handle: u64, copy: Vec<u8> },
+    Delete { handle: u64 },
+}
+
+/// Finds the unencrypted public key copies that are missing, out of date or left over.
+fn find_corrections(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<Correction>> {
     let mut stored_copies: BTreeMap<_, _> = view.copies()?.into_iter().collect();
     let mut corrections = Vec::new();
     for row in view.readable_keys(Class::Public.number())? {
         // A damaged key shouldn't have an unencrypted copy, so treat a decryption error as `None`.
         let open = keys::open_row(&row, Persistence::Token, cluster_key).ok();
         let expected_copy = open.and_then(|open| copy(&open.key, &open.material, &row));
-        let stored_copy = stored_copies.remove(&row.index.handle);
+        let handle = row.index.handle;
+        let stored_copy = stored_copies.remove(&handle);
         if stored_copy != expected_copy {
-            corrections.push((row.index.handle, expected_copy));
+            corrections.push(match expected_copy {
+                Some(copy) => Correction::Write { handle, copy },
+                None => Correction::Delete { handle },
+            });
         }
     }
 
     // The remaining copies belong to no key.
-    corrections.extend(stored_copies.into_keys().map(|handle| (handle, None)));
+    corrections.extend(stored_copies.into_keys().map(|handle| Correction::Delete { handle }));
     Ok(corrections)
 }
