@@ -37,22 +37,28 @@ pub const HAS_OLD_KEYS: &str =
 /// database from another program or a later version of kmu is left untouched.
 pub fn prepare(connection: &mut Connection) -> Result<(), Error> {
     if !connection.is_readonly("main")? && may_need_migration(connection)? {
-        let change = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-        // Check again: another process may have created or migrated the tables while we waited for
-        // the lock.
-        if let Some(step) = next_step(&change)? {
-            for statement in step.statements {
-                change.execute_batch(statement)?;
-            }
-            change.pragma_update(None, "user_version", step.resulting_format)?;
-        }
-        change.commit()?;
+        run_next_step(connection)?;
     }
 
     match number(connection)? {
         FORMAT | UPGRADING => Ok(()),
         other => Err(Error::UnknownFormat(other)),
     }
+}
+
+/// Runs the next migration step, if any, in one transaction.
+fn run_next_step(connection: &mut Connection) -> Result<(), Error> {
+    let change = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+    // Check again: another process may have created or migrated the tables while we waited for
+    // the lock.
+    if let Some(step) = next_step(&change)? {
+        for statement in step.statements {
+            change.execute_batch(statement)?;
+        }
+        change.pragma_update(None, "user_version", step.resulting_format)?;
+    }
+    change.commit()?;
+    Ok(())
 }
 
 /// Returns whether the users or keys have yet to be migrated from version 1 of the storage format.

@@ -143,12 +143,15 @@ impl Change<'_> {
     /// that fires a trigger, so a key pair then pays that cost once instead of twice.
     pub(crate) fn insert_keys(&self, keys: &[KeyRow]) -> Result<(), Error> {
         const FIRST_ROW: &str = "(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)";
-        const SECOND_ROW: &str = ", (?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24)";
+        const SECOND_ROW: &str = "(?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24)";
 
         for batch in keys.chunks(2) {
             self.needs_audit_event.set(true);
-            let second = if batch.len() == 2 { SECOND_ROW } else { "" };
-            let sql = ["INSERT INTO keys (", COLUMNS, ") VALUES ", FIRST_ROW, second].concat();
+            let sql = if batch.len() == 2 {
+                format!("INSERT INTO keys ({COLUMNS}) VALUES {FIRST_ROW}, {SECOND_ROW}")
+            } else {
+                format!("INSERT INTO keys ({COLUMNS}) VALUES {FIRST_ROW}")
+            };
             let values: Vec<_> = batch.iter().flat_map(key_to_columns).collect();
             self.backend.execute(&sql, &values)?;
         }

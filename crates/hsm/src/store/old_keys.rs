@@ -112,15 +112,21 @@ impl Change<'_> {
         if damaged.is_empty() {
             self.backend.execute("DROP TABLE IF EXISTS damaged_keys", &[])?;
         } else {
-            // So far, `damaged_keys` is the whole format 1 table.
-            let damaged = damaged.iter().map(i64::to_string).collect::<Vec<_>>().join(", ");
-            let sql = format!("DELETE FROM damaged_keys WHERE handle NOT IN ({damaged})");
-            self.backend.execute(&sql, &[])?;
-            let sql = "CREATE TRIGGER delete_damaged_key AFTER DELETE ON keys
-                       BEGIN DELETE FROM damaged_keys WHERE handle = old.handle; END";
-            self.backend.execute(sql, &[])?;
+            self.retain_old_rows(damaged)?;
         }
         self.backend.execute(&format!("PRAGMA user_version = {FORMAT}"), &[])
+    }
+
+    /// Keeps only the format 1 rows of the `damaged` keys, each until its key is deleted.
+    fn retain_old_rows(&self, damaged: &[i64]) -> Result<(), Error> {
+        // So far, `damaged_keys` is the whole format 1 table.
+        let handles = damaged.iter().map(i64::to_string).collect::<Vec<_>>().join(", ");
+        let sql = format!("DELETE FROM damaged_keys WHERE handle NOT IN ({handles})");
+        self.backend.execute(&sql, &[])?;
+
+        let sql = "CREATE TRIGGER delete_damaged_key AFTER DELETE ON keys
+                       BEGIN DELETE FROM damaged_keys WHERE handle = old.handle; END";
+        self.backend.execute(sql, &[])
     }
 }
 

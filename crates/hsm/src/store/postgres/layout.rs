@@ -138,15 +138,24 @@ fn check_encoding(encoding: &str) -> Result<(), PgError> {
 /// Drops the tables, after waiting for any running transaction. The schema stays, because it may
 /// belong to another user.
 pub fn drop_all(connection: &mut PgConnection) -> Result<(), PgError> {
-    let names = tables().filter_map(|sql| {
-        let words = sql.strip_prefix("CREATE TABLE ")?;
-        words.split_whitespace().next().map(str::to_owned)
-    });
-    let drop_tables = format!("DROP TABLE {}", names.collect::<Vec<_>>().join(", "));
+    let drop_tables = format!("DROP TABLE {}", table_names().join(", "));
     let drop_optional =
         "DROP TABLE IF EXISTS audit_log, key_groups; DROP FUNCTION IF EXISTS count_keys";
 
     let statements = [LOCK, &drop_tables, drop_optional].map(|sql| Statement::new(sql, &[]));
     connection.transact(&statements)?;
     Ok(())
+}
+
+/// Returns the names of the tables that the statements from [`tables`] create.
+fn table_names() -> Vec<String> {
+    let mut names = Vec::new();
+    for sql in tables() {
+        if let Some(definition) = sql.strip_prefix("CREATE TABLE ")
+            && let Some(name) = definition.split_whitespace().next()
+        {
+            names.push(name.to_owned());
+        }
+    }
+    names
 }

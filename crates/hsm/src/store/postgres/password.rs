@@ -36,8 +36,15 @@ fn default_file() -> Option<PathBuf> {
     Some(PathBuf::from(std::env::var_os("HOME")?).join(".pgpass"))
 }
 
-/// The values that match this connection in each `.pgpass` field: host, port, database and user.
-fn accepted_field_values(config: &Config) -> [Vec<String>; 4] {
+/// The values that match a connection in each `.pgpass` field.
+struct AcceptedValues {
+    hosts: Vec<String>,
+    port: String,
+    database: String,
+    user: String,
+}
+
+fn accepted_field_values(config: &Config) -> AcceptedValues {
     let hosts = match config.get_hosts().first() {
         Some(Host::Tcp(host)) => vec![host.clone()],
         Some(Host::Unix(path)) => {
@@ -56,25 +63,33 @@ fn accepted_field_values(config: &Config) -> [Vec<String>; 4] {
     let port = config.get_ports().first().copied().unwrap_or(DEFAULT_PORT);
     let user = config.get_user().unwrap_or_default();
     let database = config.get_dbname().unwrap_or(user);
-    [hosts, vec![port.to_string()], vec![database.to_owned()], vec![user.to_owned()]]
+    AcceptedValues {
+        hosts,
+        port: port.to_string(),
+        database: database.to_owned(),
+        user: user.to_owned(),
+    }
 }
 
 /// Returns the line's password if its host, port, database and user all match.
-fn password_if_matching(line: &str, wanted: &[Vec<String>; 4]) -> Option<Zeroizing<String>> {
+fn password_if_matching(line: &str, wanted: &AcceptedValues) -> Option<Zeroizing<String>> {
     if line.starts_with('#') {
         return None;
     }
 
     let mut fields = split_fields(line).into_iter();
-    for accepted_values in wanted {
-        let field = fields.next()?;
-        if *field != "*" && !accepted_values.contains(&field) {
-            return None;
-        }
-    }
+    let host = fields.next()?;
+    let port = fields.next()?;
+    let database = fields.next()?;
+    let user = fields.next()?;
+    // Any fields after the password are ignored.
+    let password = fields.next()?;
 
-    // The password comes next. Any further fields are ignored.
-    fields.next()
+    let is_match = (*host == "*" || wanted.hosts.contains(&host))
+        && (*port == "*" || *port == wanted.port)
+        && (*database == "*" || *database == wanted.database)
+        && (*user == "*" || *user == wanted.user);
+    if is_match { Some(password) } else { None }
 }
 
 /// Splits a `.pgpass` line at its colons. A backslash escapes the next character.

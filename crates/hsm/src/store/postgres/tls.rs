@@ -197,18 +197,26 @@ fn load_client_certificate(
 }
 
 fn read_private_key(file: &Path, provider: &CryptoProvider) -> Result<Arc<dyn SigningKey>, String> {
-    // The key file must be private to its owner, except that root's may be group-readable.
-    if let Ok(metadata) = file.metadata() {
-        let forbidden_bits = if metadata.uid() == 0 { 0o037 } else { 0o077 };
-        if metadata.mode() & forbidden_bits != 0 {
-            return Err(String::from("others may read it: run chmod 600 on it first"));
-        }
+    if is_open_to_others(file) {
+        return Err(String::from("others may read it: run chmod 600 on it first"));
     }
 
     let text = read_pem(file).map_err(|error| error.to_string())?;
     let der = PrivateKeyDer::from_pem_slice(&text)
         .map_err(|_| "kmu supports only unencrypted PEM keys")?;
     provider.key_provider.load_private_key(der).map_err(|error| error.to_string())
+}
+
+/// Whether anyone but its owner can access `key_file`. A file of root's may be group-readable.
+fn is_open_to_others(key_file: &Path) -> bool {
+    const GROUP_AND_OTHERS: u32 = 0o077;
+    const GROUP_READ: u32 = 0o040;
+
+    let Ok(metadata) = key_file.metadata() else { return false };
+    let is_owned_by_root = metadata.uid() == 0;
+    let forbidden_bits =
+        if is_owned_by_root { GROUP_AND_OTHERS & !GROUP_READ } else { GROUP_AND_OTHERS };
+    metadata.mode() & forbidden_bits != 0
 }
 
 fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, String> {

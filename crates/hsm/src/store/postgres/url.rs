@@ -101,19 +101,14 @@ fn host_configs(
     for (index, name) in names.split(',').enumerate() {
         // Overwrite the previous host's values. All other options are the same for every host.
         options.insert(String::from("host"), name.to_owned());
-        options.insert(
-            String::from("port"),
-            value_for_host("port", &ports, index, host_count)?.to_owned(),
-        );
+        let port = value_for_host("port", &ports, index, host_count)?;
+        options.insert(String::from("port"), port.to_owned());
         if let Some(addresses) = &addresses {
             let address = value_for_host("hostaddr", addresses, index, host_count)?;
             options.insert(String::from("hostaddr"), address.to_owned());
         }
 
-        let connection_string: String =
-            options.iter().map(|(option, value)| quoted(option, value)).collect();
-        let mut config: Config =
-            connection_string.parse().map_err(|error| super::describe(&error))?;
+        let mut config = parse_config(&options)?;
         if let Some(password) = &password {
             config.password(password.as_bytes());
         }
@@ -122,6 +117,12 @@ fn host_configs(
         configs.push(config);
     }
     Ok(configs)
+}
+
+fn parse_config(options: &ConnectionOptions) -> Result<Config, String> {
+    let connection_string: String =
+        options.iter().map(|(option, value)| quoted(option, value)).collect();
+    connection_string.parse::<Config>().map_err(|error| super::describe(&error))
 }
 
 /// Validates `target_session_attrs`, and translates it for tokio-postgres.
@@ -199,13 +200,7 @@ impl<'a> UrlParts<'a> {
     fn split(url: &'a str) -> Result<Self, String> {
         let rest = SCHEMES.iter().find_map(|scheme| url.strip_prefix(scheme)).ok_or(FORM)?;
 
-        // The `user:password` part ends at the last `@` before the first `/`. A `?` doesn't end the
-        // search, because a password may contain one.
-        let first_slash = rest.find('/').unwrap_or(rest.len());
-        let (credentials, rest) = match rest[..first_slash].rfind('@') {
-            Some(at_sign) => (&rest[..at_sign], &rest[at_sign + 1..]),
-            None => ("", rest),
-        };
+        let (credentials, rest) = split_credentials(rest);
         if credentials.contains('@') {
             return Err(String::from("write an @ in the user name or the password as %40"));
         }
@@ -218,6 +213,17 @@ impl<'a> UrlParts<'a> {
             return Err(String::from("write a / in the user name or the password as %2F"));
         }
         Ok(Self { user, password, hosts, database, query })
+    }
+}
+
+/// Splits a URL without its scheme into `user:password`, which may be empty, and the rest.
+fn split_credentials(url: &str) -> (&str, &str) {
+    // The credentials end at the last `@` before the first `/`. A `?` doesn't end the search,
+    // because a password may contain one.
+    let before_slash = url.split('/').next().unwrap_or_default();
+    match before_slash.rfind('@') {
+        Some(at_sign) => (&url[..at_sign], &url[at_sign + 1..]),
+        None => ("", url),
     }
 }
 

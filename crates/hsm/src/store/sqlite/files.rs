@@ -78,20 +78,25 @@ fn has_wal(database: &Path) -> bool {
 /// Opens a database whose file or directory is read-only, without creating WAL and shared-memory
 /// files. SQLite assumes that the file never changes, so [`super::read_only`] watches for changes.
 fn open_read_only(database: &Path) -> Result<Connection, Error> {
-    // Percent-encode the path, because `immutable` can be set only in a URI.
-    let mut uri = String::from("file:");
-    for byte in database.as_os_str().as_encoded_bytes() {
-        match byte {
-            b'/' | b'.' | b'-' | b'_' => uri.push(char::from(*byte)),
-            byte if byte.is_ascii_alphanumeric() => uri.push(char::from(*byte)),
-            byte => uri += &format!("%{byte:02x}"),
-        }
-    }
-
+    // `immutable` can be set only in a URI.
+    let uri = file_uri(database) + "?immutable=1";
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY
         | OpenFlags::SQLITE_OPEN_NO_MUTEX
         | OpenFlags::SQLITE_OPEN_URI;
-    Ok(Connection::open_with_flags(uri + "?immutable=1", flags)?)
+    Ok(Connection::open_with_flags(uri, flags)?)
+}
+
+/// Returns a `file:` URI with the percent-encoded `path`.
+fn file_uri(path: &Path) -> String {
+    let mut uri = String::from("file:");
+    for byte in path.as_os_str().as_encoded_bytes() {
+        if byte.is_ascii_alphanumeric() || b"/.-_".contains(byte) {
+            uri.push(char::from(*byte));
+        } else {
+            uri += &format!("%{byte:02x}");
+        }
+    }
+    uri
 }
 
 /// Copies a read-only database in an old format into memory, where it can be migrated.

@@ -54,19 +54,24 @@ fn add(connection: &mut Connection) -> rusqlite::Result<()> {
             group = indexes::group_key("", SHARING),
             count_all = indexes::count_all(),
         ))?;
-
-        let increment = indexes::increment_group_size(SHARING);
-        let decrement = indexes::decrement_group_size(SHARING);
-        let move_between_groups = format!("{decrement} {increment}");
-
-        for (event, body) in
-            [("insert", increment), ("delete", decrement), ("update", move_between_groups)]
-        {
-            transaction.execute_batch(&format!(
-                "DROP TRIGGER IF EXISTS keys_{event};
-                 CREATE TRIGGER keys_{event} AFTER {event} ON keys BEGIN {body} END"
-            ))?;
-        }
+        create_triggers(&transaction)?;
     }
     transaction.commit()
+}
+
+/// Creates the triggers that update `key_groups` whenever `keys` changes.
+fn create_triggers(connection: &Connection) -> rusqlite::Result<()> {
+    let increment = indexes::increment_group_size(SHARING);
+    let decrement = indexes::decrement_group_size(SHARING);
+    let move_between_groups = format!("{decrement} {increment}");
+
+    for (event, body) in
+        [("insert", increment), ("delete", decrement), ("update", move_between_groups)]
+    {
+        connection.execute_batch(&format!(
+            "DROP TRIGGER IF EXISTS keys_{event};
+             CREATE TRIGGER keys_{event} AFTER {event} ON keys BEGIN {body} END"
+        ))?;
+    }
+    Ok(())
 }
