@@ -10,8 +10,8 @@ use crate::session::Session;
 use crate::session::login::{CryptoUser, Login};
 use crate::session::pending_event::PendingEvent;
 use crate::types::{
-    Answer, LoginType, NodeId, NodeStatus, Outcome, Reason, Refusal, ReturnCode, Status, UserId,
-    UserType,
+    Answer, LoginType, Milliseconds, NodeId, NodeStatus, Outcome, Reason, Refusal, ReturnCode,
+    Status, UserId, UserType,
 };
 
 /// A request in progress. Cluster operations are methods of this type.
@@ -159,27 +159,27 @@ impl Session {
     /// Simulates sending a request to `node`, by waiting out the fault's delay. Fails if the user
     /// cancels the wait, or if the fault ends the client's sessions.
     fn deliver(&mut self, fault: Option<&Fault>, node: NodeId) -> Outcome<()> {
-        let refusal = fault.and_then(|fault| fault.refusal(node));
-        let mut delay = fault.map_or(0, |fault| fault.delay);
-        let is_hsm_busy = refusal == Some((ReturnCode::IN_PROGRESS, Stop::Before));
-        if is_hsm_busy {
-            // Simulate a client that retries the busy HSM until it times out, by waiting that long.
-            delay = delay.saturating_add(self.retry_limit);
-        }
-
+        let delay = fault.map_or(0, |fault| self.response_delay(fault, node));
         let wait_outcome = self.wait("the cluster's response", delay);
         if delay > 0 {
             self.cluster.synchronize_clock();
         }
 
         // The sessions are lost even if the user has canceled the wait.
-        if let Some((code, _)) = refusal
-            && fault.is_some_and(Fault::loses_session)
+        if let Some(fault) = fault
+            && fault.loses_session()
+            && let Some((code, _)) = fault.refusal(node)
         {
             self.end_client_sessions();
             return Err(Refusal { code, ..Reason::SessionLost.into() });
         }
         wait_outcome
+    }
+
+    /// How long a fault holds up the response. A client retries a busy HSM until it times out.
+    fn response_delay(&self, fault: &Fault, node: NodeId) -> Milliseconds {
+        let is_hsm_busy = fault.refusal(node) == Some((ReturnCode::IN_PROGRESS, Stop::Before));
+        if is_hsm_busy { fault.delay.saturating_add(self.retry_limit) } else { fault.delay }
     }
 
     /// Begins a request that bypasses fault injection, for requests that the client makes on its

@@ -114,15 +114,15 @@ impl Admitted<'_> {
 
         if after.token {
             self.nodes.check_writable()?;
-            if !before.token {
-                // A new token key starts to synchronize to the other nodes now.
-                after.created = self.nodes.now();
-            }
+        }
+        let becomes_token_key = after.token && !before.token;
+        if becomes_token_key {
+            // It starts to synchronize to the other nodes now.
+            after.created = self.nodes.now();
         }
 
         let nodes = if before.token {
-            let is_token = true;
-            self.nodes.changed_on(handle, is_token)
+            self.nodes.changed_on(handle, before.token)
         } else {
             self.nodes.stored_on(&after)
         };
