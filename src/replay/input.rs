@@ -111,30 +111,36 @@ pub fn command_input(
     // Leave it to the shell to report a line that isn't a command.
     let Some(parsed) = Parsed::parse(line) else { return Ok(CommandInput::unchanged(line)) };
 
-    let mut words = parsed.words.clone();
-    let mut mask_index = None;
-    for (at, flag) in parsed.values() {
-        let value = &parsed.words[at];
-        let declaration = flag.declaration();
+    let translated = translate_values(&parsed, roles);
+    let password = parsed.password(step, users);
+    let prompted = prompted_passwords(step, &password);
+    let unmasked = mask_index(&parsed).map(|index| (index, password));
+    CommandInput::new(line, &parsed.words, &translated, unmasked, prompted)
+}
+
+/// Returns a command's words with this run's handles and check values in place of the recorded ones.
+fn translate_values(parsed: &Parsed, roles: &mut RoleMap) -> Vec<Word> {
+    let mut translated = parsed.words.clone();
+    for (index, flag) in parsed.values() {
+        let value = &parsed.words[index];
         if let Some(recorded) = handle_in(flag, value) {
             let actual = handle(&recorded, roles);
             if actual != recorded {
-                words[at] = Word::new(actual);
+                translated[index] = word(&actual);
             }
-        } else if declaration.secret && value.as_str() == MASK {
-            mask_index = Some(at);
-        } else if declaration.name == "-kcv"
+        } else if flag.declaration().name == "-kcv"
             && let Some(actual) = changed_check_value(value, roles)
         {
-            // Like a handle, a key check value can differ from the recorded one.
-            words[at] = word(actual);
+            translated[index] = word(actual);
         }
     }
+    translated
+}
 
-    let password = parsed.password(step, users);
-    let prompted = prompted_passwords(step, &password);
-    let unmasked = mask_index.map(|at| (at, password));
-    CommandInput::new(line, &parsed.words, &words, unmasked, prompted)
+/// The index of the last word that is a masked password.
+fn mask_index(parsed: &Parsed) -> Option<usize> {
+    let passwords = parsed.values().filter(|(_, flag)| flag.declaration().secret);
+    passwords.map(|(index, _)| index).filter(|index| parsed.words[*index].as_str() == MASK).max()
 }
 
 /// Translates the argument of `-kcv` to this run's check value, if that is a different one.

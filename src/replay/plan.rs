@@ -189,15 +189,25 @@ fn check_commands(plan: &Plan, recording: &Recording) -> Result<(), Diagnostic> 
         return Err(Diagnostic::at(first_nonblank.unwrap_or(0) + 1, format!("{reason}. {ADVICE}")));
     };
 
-    // Without the commands, each prompt is followed directly by output.
-    let has_text = plan
-        .commands()
-        .any(|(step, after_prompt)| !after_prompt.is_empty() || step.expects_output());
-    if has_text && plan.commands().all(|(_, after_prompt)| is_output(after_prompt)) {
+    if has_only_output(plan) {
         let reason = "this is the output of a session without its commands";
         return Err(Diagnostic::at(first_step.line, format!("{reason}. {ADVICE}")));
     }
     Ok(())
+}
+
+/// Whether each prompt is followed directly by output. Bare prompts with no output at all don't count.
+fn has_only_output(plan: &Plan) -> bool {
+    let mut has_output = false;
+    for (step, after_prompt) in plan.commands() {
+        if !is_output(after_prompt) {
+            return false;
+        }
+        if !after_prompt.is_empty() || step.expects_output() {
+            has_output = true;
+        }
+    }
+    has_output
 }
 
 const ADVICE: &str =
