@@ -15,7 +15,7 @@ use crate::tools::environment_login::known_credentials;
 use crate::tools::greeting::DocumentedPasswords;
 use crate::tools::key_table::{KeyTable, Layout, Row};
 use kmu_hsm::settings::Settings;
-use kmu_hsm::store::{KeyFilter, Location, UserRow, View, known_to};
+use kmu_hsm::store::{KeyFilter, Location, Store, UserRow, View, known_to};
 use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};
 use kmu_hsm::{Clock, Cluster, KeyReader, NodeId, inventory};
 
@@ -59,22 +59,12 @@ impl Inspector {
     /// Tries to unlock the cluster with the credentials that `--login` would use.
     pub fn new(cluster: &Path, settings: &Settings, lock_timeout: Duration) -> Result<Self, Error> {
         let store = Location::Directory(cluster.to_owned()).open(lock_timeout)?;
-        let is_old = store.check_upgraded().is_err();
+        let has_old_format = store.check_upgraded().is_err();
 
-        // Use default settings, because the configured ones might make the cluster unreachable.
-        let reachable = Settings { users: Vec::new(), ..Settings::default() };
-        let session = Cluster::open(reachable, store, Clock::System, None)
-            .and_then(|opened| opened.session());
-        let mut session = session.map_err(administration::Error::from)?;
-
-        let credentials = known_credentials(&DocumentedPasswords::new(settings));
-        let credentials = credentials.map_err(Error::Invalid)?;
-        let reader = credentials.and_then(|(name, password)| session.key_reader(&name, &password));
-        session.wipe_traces();
-
+        let reader = unlock(store, settings)?;
         Ok(Self {
             // A migration matters only if keys have to be compared in their encrypted form.
-            will_migrate: is_old && reader.is_none(),
+            will_migrate: has_old_format && reader.is_none(),
             reader,
             nodes: settings.nodes.iter().map(|node| node.id).collect(),
             lock_timeout,
@@ -143,6 +133,23 @@ impl Inspector {
         }
         users
     }
+}
+
+/// Returns a reader for the cluster's keys, or `None` if the credentials are unknown or wrong.
+fn unlock(store: Store, settings: &Settings) -> Result<Option<KeyReader>, Error> {
+    // Use default settings, because the configured ones might make the cluster unreachable.
+    let reachable = Settings { users: Vec::new(), ..Settings::default() };
+    let cluster = Cluster::open(reachable, store, Clock::System, None)
+        .map_err(administration::Error::from)?;
+    let mut session = cluster.session().map_err(administration::Error::from)?;
+
+    let documented = DocumentedPasswords::new(settings);
+    let reader = match known_credentials(&documented).map_err(Error::Invalid)? {
+        Some((name, password)) => session.key_reader(&name, &password),
+        None => None,
+    };
+    session.wipe_traces();
+    Ok(reader)
 }
 
 impl Snapshot {

@@ -179,22 +179,22 @@ impl<'a> Template<'a> {
     /// Plans to copy `path`. A path within the current directory keeps its place, and any other is
     /// copied under its last component.
     fn add(&mut self, path: &Path, temporary: &Path) -> Result<(), Error> {
-        let root = path.canonicalize().map_err(Error::in_file(path))?;
-        if !root.is_dir() && !root.is_file() {
+        let source = path.canonicalize().map_err(Error::in_file(path))?;
+        if !source.is_dir() && !source.is_file() {
             let cause = io::Error::other("--copy takes only files and directories");
             return Err(Error::in_file(path)(cause));
         }
 
-        let name = path.file_name().or(root.file_name()).unwrap_or_default();
-        let top = place_within(path).unwrap_or_else(|| name.into());
-        // The parents of `top` must be directories.
-        for parent in top.ancestors().skip(1) {
+        let name = path.file_name().or(source.file_name()).unwrap_or_default();
+        let destination = place_within(path).unwrap_or_else(|| name.into());
+        // Drop any file or link that is planned where this copy needs a parent directory.
+        for parent in destination.ancestors().skip(1) {
             if self.entries.get(parent).is_some_and(|entry| !entry.is_dir()) {
                 self.entries.remove(parent);
             }
         }
 
-        self.add_tree(&root, &top, temporary)
+        self.add_tree(&source, &destination, temporary)
     }
 
     /// Plans to copy the tree at `root` to the place `top`, except for the `excluded` directory.
