@@ -72,7 +72,7 @@ pub fn key(
 
 /// The limit on polling, in seconds, when the clock is virtual. It's extended if the nodes need
 /// longer to synchronize. Once they have, further polling can't change the result.
-const LONGEST_VIRTUAL_WAIT: u64 = 3600;
+const USUAL_VIRTUAL_LIMIT: u64 = 3600;
 
 /// What a command has created.
 enum Created {
@@ -207,9 +207,9 @@ fn effective_timeout(context: &Context<'_>, requested: Option<u64>) -> Option<u6
         return requested;
     }
 
-    // Allow enough whole seconds for every node to synchronize.
+    // Extend the usual limit if the nodes need longer to synchronize.
     let seconds_to_settle = context.session.time_to_settle() / 1000 + 1;
-    let virtual_limit = seconds_to_settle.max(LONGEST_VIRTUAL_WAIT);
+    let virtual_limit = USUAL_VIRTUAL_LIMIT.max(seconds_to_settle);
     match requested {
         Some(seconds) => Some(seconds.min(virtual_limit)),
         None => Some(virtual_limit),
