@@ -3,21 +3,28 @@
 //! The whole tree is planned before anything is written. In that plan, every entry's parent is a
 //! directory, so copying never overwrites a file or passes through a link.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::{OsStr, OsString};
+mod command;
+mod listing;
+mod paths;
+mod watch;
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::fs::{self, Metadata, Permissions};
+use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
-use std::path::{self, Component, Path, PathBuf};
-use std::{env, io};
+use std::path::{Path, PathBuf};
 
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
 use walkdir::WalkDir;
 
-use super::originals::{self, Originals};
 use crate::run::Error;
 use crate::run::process::{self, Signals};
 use crate::run::testbed::Testbed;
 use crate::shell::warn;
+use command::interpreted_script;
+pub use listing::nonempty_files;
+use paths::{follow, place_within, relative_path};
 
 /// The longest chain of links to follow, as in Linux.
 const MAX_LINKS: usize = 40;
@@ -76,98 +83,6 @@ impl<'a> Template<'a> {
     /// Creates a run's working directory.
     pub fn copy_to(&self, directory: &Path) -> Result<(), Error> {
         self.write(directory, CopyFrom::Template)
-    }
-
-    /// Adapts a command line to a run in `directory`. A program or script inside a copied directory
-    /// is replaced by its copy. Any other stays where it is, because it may need files beside it.
-    pub fn command(&self, program: &[OsString], directory: &Path) -> io::Result<Vec<OsString>> {
-        let mut words = program.to_vec();
-        if let Some(word) = words.first_mut()
-            && word.as_encoded_bytes().contains(&b'/')
-        {
-            *word = path::absolute(&*word)?.into();
-        }
-
-        let program_and_script = words.iter_mut().take(2);
-        for word in program_and_script {
-            if let Some(place) = self.place_in_copied_directory(Path::new(word)) {
-                *word = directory.join(place).into();
-            }
-        }
-        Ok(words)
-    }
-
-    /// Adapts a `PATH` to a run in `directory`, by replacing each copied directory with its copy.
-    pub fn search_path(&self, path: &OsStr, directory: &Path) -> OsString {
-        let mut entries: Vec<_> = env::split_paths(path).collect();
-        for entry in &mut entries {
-            if entry.is_absolute()
-                && let Ok(source) = entry.canonicalize()
-                && let Some(place) = self.places.get(&source)
-            {
-                *entry = directory.join(place);
-            }
-        }
-        env::join_paths(entries).unwrap_or_else(|_| path.to_owned())
-    }
-
-    /// Starts watching the copied files and, if the original of `program` runs from below the
-    /// `current` directory, the files beside it.
-    pub fn watch_originals(&self, program: &[OsString], current: &Path) -> io::Result<Originals> {
-        let mut watched = Originals::default();
-        let mut uncopied = Vec::new();
-        for (place, entry) in &self.entries {
-            if !originals::is_watched(place) {
-                continue;
-            }
-            if entry.metadata.is_file() {
-                watched.watch_copied(&entry.source, self.directory.join(place));
-            } else if entry.metadata.is_symlink() {
-                // The link's copy may still lead to the original target.
-                uncopied.push(entry.source.clone());
-            }
-        }
-
-        for directory in self.program_directories(program)? {
-            let is_copy = directory.starts_with(&self.directory);
-            if directory.starts_with(current) && !is_copy {
-                uncopied.extend(originals::children(&directory));
-            }
-        }
-        watched.watch_in_memory(&uncopied);
-        Ok(watched)
-    }
-
-    /// The directories of the files that a run may execute: the program, and any argument that is an
-    /// absolute path.
-    fn program_directories(&self, program: &[OsString]) -> io::Result<BTreeSet<PathBuf>> {
-        let words = self.command(program, &self.directory)?;
-        let mut files: Vec<_> = words.iter().map(PathBuf::from).collect();
-        if let Some(name) = words.first()
-            && let Some(path) = env::var_os("PATH")
-        {
-            let path = self.search_path(&path, &self.directory);
-            files.extend(env::split_paths(&path).map(|entry| entry.join(name)));
-        }
-
-        files.retain(|file| file.is_absolute() && file.is_file());
-
-        // A script that is started through a link may work beside the link or beside its target.
-        let mut directories = BTreeSet::new();
-        for file in files {
-            directories.insert(resolve_directories(&file).with_file_name(""));
-            directories.insert(file.canonicalize()?.with_file_name(""));
-        }
-        Ok(directories)
-    }
-
-    /// The place of the file with this absolute path, if its whole directory is copied.
-    fn place_in_copied_directory(&self, path: &Path) -> Option<PathBuf> {
-        if !path.is_absolute() || !path.is_file() {
-            return None;
-        }
-        let file = resolve_directories(path);
-        Some(self.places.get(file.parent()?)?.join(file.file_name()?))
     }
 
     /// Whether the plan already has `script`, or a link on the way to it.
@@ -338,39 +253,6 @@ impl Entry {
     }
 }
 
-/// The relative paths of the files in `directory` and below it that aren't empty. Git's own files
-/// are left out, because they are named after their contents.
-pub fn nonempty_files(directory: &Path) -> Result<BTreeSet<PathBuf>, Error> {
-    let walk = WalkDir::new(directory).follow_root_links(false).min_depth(1).into_iter();
-    let mut files = BTreeSet::new();
-    for entry in walk.filter_entry(|entry| entry.file_name() != ".git") {
-        let Some(entry) = if_accessible(entry)? else { continue };
-        let Some(metadata) = if_accessible(entry.metadata())? else { continue };
-        if metadata.is_dir() || metadata.len() == 0 {
-            continue;
-        }
-        if let Ok(relative) = entry.path().strip_prefix(directory) {
-            files.insert(relative.to_owned());
-        }
-    }
-    Ok(files)
-}
-
-/// Returns `None` instead of an error for a file that is gone or locked.
-fn if_accessible<T>(result: walkdir::Result<T>) -> Result<Option<T>, Error> {
-    match result {
-        Ok(value) => Ok(Some(value)),
-        Err(error) if is_gone_or_locked(&error) => Ok(None),
-        Err(error) => Err(walk_error(error)),
-    }
-}
-
-/// Whether the program has deleted a file, or made its directory unreadable.
-fn is_gone_or_locked(error: &walkdir::Error) -> bool {
-    let kind = error.io_error().map(io::Error::kind);
-    matches!(kind, Some(io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied))
-}
-
 /// Makes a working directory usable again, in case a run has deleted or locked it.
 pub fn restore(directory: &Path) -> io::Result<()> {
     fs::create_dir_all(directory)?;
@@ -381,59 +263,10 @@ pub fn restore(directory: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// The script in a command line such as `python3 tools/job.py`.
-fn interpreted_script(program: &[OsString]) -> Option<&Path> {
-    let interpreter = Path::new(program.first()?);
-    let script = Path::new(program.get(1)?);
-    let is_installed = interpreter.is_absolute() || interpreter.components().count() == 1;
-    let is_local = place_within(script).is_some() && script.is_file();
-    if is_installed && is_local { Some(script) } else { None }
-}
-
-/// The place of a relative path that stays within the current directory.
-fn place_within(path: &Path) -> Option<PathBuf> {
-    let mut place = PathBuf::new();
-    for component in path.components() {
-        match component {
-            Component::Normal(name) => place.push(name),
-            Component::CurDir => {}
-            _ => return None,
-        }
-    }
-    Some(place)
-}
-
-/// Resolves the links among the directories of an absolute path, as far as they exist.
-fn resolve_directories(path: &Path) -> PathBuf {
-    // A path that ends in `..` has no file name, and is a directory itself.
-    let deepest = if path.file_name().is_some() { path.parent().unwrap_or(path) } else { path };
-    for directory in deepest.ancestors() {
-        if let Ok(resolved) = directory.canonicalize()
-            && let Ok(rest) = path.strip_prefix(directory)
-        {
-            return resolved.join(rest);
-        }
-    }
-    path.to_owned()
-}
-
-/// The absolute path that a link points to, which may be another link.
-fn follow(link: &Path) -> io::Result<PathBuf> {
-    Ok(resolve_directories(&link.with_file_name(link.read_link()?)))
-}
-
 fn copy_times(original: &Metadata, copy: &Path) -> io::Result<()> {
     let time = Timespec { tv_sec: original.mtime(), tv_nsec: original.mtime_nsec() };
     let times = Timestamps { last_access: time, last_modification: time };
     Ok(utimensat(CWD, copy, &times, AtFlags::SYMLINK_NOFOLLOW)?)
-}
-
-/// The path that leads from `directory` to `target`, both of which are places.
-fn relative_path(directory: &Path, target: &Path) -> PathBuf {
-    let shared = directory.iter().zip(target).take_while(|(left, right)| left == right).count();
-    let up = directory.components().skip(shared).map(|_| Component::ParentDir);
-    let path: PathBuf = up.chain(target.components().skip(shared)).collect();
-    if path.as_os_str().is_empty() { PathBuf::from(".") } else { path }
 }
 
 fn walk_error(error: walkdir::Error) -> Error {
