@@ -24,9 +24,7 @@ impl PrivateDir {
     /// Creates a directory whose name starts with `prefix`. `warn` is called if it can't be
     /// deleted.
     pub fn new(parent: &Path, prefix: &str, warn: fn(&dyn Display)) -> io::Result<Self> {
-        let mut builder = tempfile::Builder::new();
-        builder.prefix(prefix).permissions(Permissions::from_mode(MODE));
-        Ok(Self { path: builder.tempdir_in(parent.canonicalize()?)?.keep(), warn })
+        Ok(Self { path: create_private_dir(parent, prefix)?, warn })
     }
 
     /// The directory's canonical path.
@@ -45,6 +43,13 @@ impl Drop for PrivateDir {
             ));
         }
     }
+}
+
+/// Creates a directory like [`PrivateDir`], but one that is never deleted. Returns its canonical path.
+pub(crate) fn create_private_dir(parent: &Path, prefix: &str) -> io::Result<PathBuf> {
+    let mut builder = tempfile::Builder::new();
+    builder.prefix(prefix).permissions(Permissions::from_mode(MODE));
+    Ok(builder.tempdir_in(parent.canonicalize()?)?.keep())
 }
 
 /// The system's directory for temporary files. An empty `TMPDIR` counts as unset.

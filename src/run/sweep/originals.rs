@@ -2,19 +2,22 @@
 //! overwriting them, but it can say so and save what they contained.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File, Metadata, Permissions};
+use std::fs::{self, File, Metadata};
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
-use crate::files::private_dir::temp_dir;
+use crate::files::private_dir::{create_private_dir, temp_dir};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::warn;
 
 /// How many bytes to hold of the files that have no copy.
 const MEMORY_LIMIT: u64 = 64 << 20;
+
+/// How the name of the directory with the saved files starts.
+const RESCUE_PREFIX: &str = "kmu-originals-";
 
 /// Directories that other tools rewrite in the normal course of things.
 const UNWATCHED: [&str; 2] = [".git", "__pycache__"];
@@ -71,7 +74,7 @@ impl Originals {
 
         let mut lines = vec![String::from("these files changed or disappeared during the sweep:")];
         lines.extend(self.0.keys().map(|path| format!("  {}", printable(path))));
-        match create_rescue_directory() {
+        match create_private_dir(&temp_dir(), RESCUE_PREFIX) {
             Ok(directory) => {
                 lines.push(String::from("Their earlier contents are here, until you delete them:"));
                 lines.push(format!("  {}", printable(&directory)));
@@ -196,13 +199,6 @@ fn common_directory<'a>(mut files: impl Iterator<Item = &'a PathBuf>) -> PathBuf
         }
     }
     directory
-}
-
-/// Creates a directory that only the user can enter, and that outlasts the sweep.
-fn create_rescue_directory() -> io::Result<PathBuf> {
-    let mut builder = tempfile::Builder::new();
-    builder.prefix("kmu-originals-").permissions(Permissions::from_mode(0o700));
-    Ok(builder.tempdir_in(temp_dir())?.keep())
 }
 
 fn printable(path: &Path) -> String {
