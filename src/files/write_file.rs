@@ -209,7 +209,7 @@ fn set_content(mut file: File, content: &[u8]) -> io::Result<()> {
 }
 
 /// Syncs a file's directory, if supported, so that the directory entry survives a crash.
-fn sync_directory(file: &Path) {
+pub(crate) fn sync_directory(file: &Path) {
     // Ignore errors. Some directories can't be opened or synced, and the file itself has already
     // been written.
     let _ = File::open(directory(file)).and_then(|directory| directory.sync_all());

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
 use crate::files::private_dir::{create_private_dir, temp_dir};
+use crate::files::write_file::sync_directory;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::warn;
 
@@ -94,8 +95,12 @@ impl Originals {
         let mut errors = Vec::new();
         for (path, earlier) in &self.0 {
             let relative: PathBuf = path.components().skip(depth).collect();
-            if let Err(error) = earlier.save(&directory.join(relative)) {
+            let saved = directory.join(relative);
+            if let Err(error) = earlier.save(&saved) {
                 errors.push(format!("{} wasn't saved: {error}.", printable(path)));
+            }
+            for created in saved.ancestors().take_while(|path| path.starts_with(directory)) {
+                sync_directory(created);
             }
         }
         errors
@@ -135,20 +140,24 @@ impl Earlier {
         }
     }
 
+    /// Writes the earlier contents to `path`, and syncs them, because no other copy may be left.
     fn save(&self, path: &Path) -> io::Result<()> {
         if let Some(parent) = path.parent() {
             fs::create_dir_all(parent)?;
         }
 
         match self {
-            // Moving the copy needs no free space.
-            Self::Copy(copy) => fs::rename(copy, path),
-            Self::Contents(contents) => File::options()
-                .write(true)
-                .create_new(true)
-                .mode(0o600)
-                .open(path)?
-                .write_all(contents),
+            Self::Copy(copy) => {
+                // Moving the copy needs no free space.
+                fs::rename(copy, path)?;
+                File::open(path)?.sync_all()
+            }
+            Self::Contents(contents) => {
+                let mut file =
+                    File::options().write(true).create_new(true).mode(0o600).open(path)?;
+                file.write_all(contents)?;
+                file.sync_all()
+            }
             Self::Metadata(_) => Err(io::Error::other(format!(
                 "it was unreadable, or beyond the limit of {} MiB",
                 MEMORY_LIMIT >> 20
