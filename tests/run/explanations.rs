@@ -105,6 +105,8 @@ fn sweep_names_the_file_to_copy_even_if_the_setup_wrote_it() {
     scratch.write("keys.txt", "genECCKeyPair -i 2 -l v1\nexportPubKey -k 6 -out key.pem\n");
     let errors = on_script(&scratch, "sweep", &["--copy", "keys.txt"]).stderr();
     assert!(errors.ends_with("so add --copy ./key.pem\n"), "{errors}");
+
+    std::fs::remove_file(scratch.path("key.pem")).unwrap();
     on_script(&scratch, "sweep", &["--copy", "./key.pem"]).succeeded();
 }
 

@@ -7,7 +7,7 @@ use std::os::unix::fs::MetadataExt;
 use kmu_test_support::rng::{Rng, repetitions};
 use kmu_test_support::{Finished, Scratch, with_default_signals};
 
-use crate::{command, scratch_with, write_script};
+use crate::{SETUP, command, scratch_with, write_script};
 
 const HARMFUL: [&str; 6] = [
     "rm -f $f",
@@ -21,8 +21,27 @@ const HARMFUL: [&str; 6] = [
 const HARMLESS: [&str; 4] = [":", "echo more >> $f", "touch $f", "cp $f new; mv new $f"];
 
 fn sweep(scratch: &Scratch, arguments: &[&str]) -> Finished {
+    sweep_in(scratch, "", arguments)
+}
+
+/// Sweeps from a `directory` below the scratch directory, which is the home directory.
+fn sweep_in(scratch: &Scratch, directory: &str, arguments: &[&str]) -> Finished {
     let mut kmu = command(scratch, &[&["sweep", "--only", "node 1 down"], arguments].concat());
+    kmu.current_dir(scratch.path(directory));
     Finished(with_default_signals(&mut kmu).output().unwrap())
+}
+
+/// Creates a file that contains `old`, and its directories.
+fn create(scratch: &Scratch, file: &str) {
+    fs::create_dir_all(scratch.path(file).parent().unwrap()).unwrap();
+    scratch.write(file, "old");
+}
+
+/// The names of the saved files, which must have the contents that [`create`] gave them.
+fn saved_names(scratch: &Scratch, errors: &str) -> Vec<String> {
+    let files = saved(scratch, errors);
+    assert!(files.values().all(|contents| contents == "old"), "{files:?}");
+    files.into_keys().collect()
 }
 
 /// The contents of the saved files, by name. Checks that their directory is private and was named.
@@ -123,4 +142,133 @@ fn target_of_a_link_is_saved_too() {
         let errors = sweep(&scratch, arguments).stderr();
         assert_eq!(saved(&scratch, &errors), [("key".into(), "old\n".into())].into(), "{link}");
     }
+}
+
+#[test]
+fn file_anywhere_in_the_project_is_saved_unless_its_directory_is_skipped() {
+    const WATCHED: [&str; 3] = ["keys", "out.d", "kmu-run-tests"];
+    const SKIPPED: [&str; 5] = [".hidden", "__pycache__", "node_modules", "cache", "state"];
+    // The current directory, and the program's path from there.
+    const LAYOUTS: [(&str, &str); 4] = [
+        ("project", "./job"),
+        ("project", "keys/job"),
+        ("project/keys", "../job"),
+        ("", "project/job"),
+    ];
+
+    let mut rng = Rng::from_environment("PROPTEST_RNG_SEED", 1);
+    for (current, program) in LAYOUTS {
+        let scratch = scratch_with("find ~/project -name '*.pem' -delete; must findKey");
+        create(&scratch, "project/keys/untouched");
+        fs::rename(scratch.path("script"), scratch.path(current).join(program)).unwrap();
+
+        let mut expected = Vec::new();
+        for number in 0..repetitions(60) {
+            let mut directory = String::from("project");
+            let mut is_watched = true;
+            for _ in 0..rng.below(4) {
+                let name = *if rng.one_in(3) { rng.pick(&SKIPPED) } else { rng.pick(&WATCHED) };
+                is_watched &= WATCHED.contains(&name);
+                directory += &format!("/{name}");
+                match name {
+                    "cache" => create(&scratch, &format!("{directory}/CACHEDIR.TAG")),
+                    "state" => create(&scratch, &format!("{directory}/cluster.sqlite")),
+                    _ => {}
+                }
+            }
+
+            let name = format!("{}{number}.pem", rng.pick(&["", "."]));
+            create(&scratch, &format!("{directory}/{name}"));
+            if is_watched {
+                expected.push(name);
+            }
+        }
+
+        expected.sort();
+        let errors = sweep_in(&scratch, current, &[program]).stderr();
+        assert_eq!(saved_names(&scratch, &errors), expected, "{program}");
+    }
+}
+
+#[test]
+fn home_and_temporary_directories_are_not_walked() {
+    for (current, temporary, file, is_watched) in [
+        ("", "tmp", "project/key", false),
+        ("project", "project/tmp", "project/tmp/key", false),
+        ("tmp", "tmp", "tmp/kmu-run-1/key", false),
+        ("tmp", "tmp", "tmp/kmu-originals-1/key", false),
+        ("tmp", "tmp", "tmp/project/key", true),
+    ] {
+        let scratch = scratch_with("");
+        create(&scratch, file);
+        let mut kmu = command(&scratch, &["sweep", "sh", "-c", &format!("rm ~/{file}")]);
+        kmu.current_dir(scratch.path(current)).env("TMPDIR", scratch.path(temporary));
+
+        let errors = Finished(kmu.output().unwrap()).stderr();
+        assert!(!scratch.path(file).exists(), "{errors}");
+        assert_eq!(errors.contains("/key\n"), is_watched, "{file}: {errors}");
+    }
+}
+
+#[test]
+fn large_tree_is_watched_from_the_top_with_one_warning() {
+    let scratch = scratch_with("");
+    for file in ["project/a/first", "project/m/many/deep/beyond", "project/z/last"] {
+        create(&scratch, file);
+    }
+    for number in 0..10_000 {
+        scratch.write(&format!("project/m/many/{number}"), "");
+    }
+
+    let program = ["sh", "-c", "cd ~/project && rm a/first m/many/deep/beyond z/last"];
+    let errors = sweep_in(&scratch, "project", &program).stderr();
+    assert_eq!(errors.matches("only the nearest 10000 files").count(), 1, "{errors}");
+    assert_eq!(saved_names(&scratch, &errors), ["first", "last"]);
+}
+
+#[test]
+fn files_beside_the_program_come_first_in_memory_and_copied_files_have_no_limit() {
+    let scratch = scratch_with("cd ~/project && rm beside data/below data/copied");
+    scratch.shell("mkdir -p project/data; mv script project");
+    for (file, mebibytes) in [("beside", 33), ("data/below", 32), ("data/copied", 32)] {
+        let file = fs::File::create(scratch.path("project").join(file)).unwrap();
+        file.set_len(mebibytes << 20).unwrap();
+    }
+
+    let arguments = ["--setup", "../keys.txt", "--copy", "data/copied", "./script"];
+    let errors = sweep_in(&scratch, "project", &arguments).stderr();
+    assert!(errors.contains("/below wasn't saved"), "{errors}");
+    assert_eq!(Vec::from_iter(saved(&scratch, &errors).into_keys()), ["beside", "copied"]);
+}
+
+#[test]
+fn file_that_the_setup_overwrites_is_saved_however_the_sweep_ends() {
+    for (file, copy, last_command, status) in [
+        ("key", ".", "", 0),
+        ("../other/key", "../other/key", "", 0),
+        ("key", ".", "deleteKey -k 99", 2),
+        ("out/key", "missing", "", 2),
+    ] {
+        // The program must get the file that the setup wrote.
+        let scratch = scratch_with("must findKey; grep PUBLIC key");
+        create(&scratch, &format!("project/{file}"));
+        scratch
+            .write("keys.txt", format!("{SETUP}exportPubKey -k 6 -out {file}\n{last_command}\n"));
+
+        let finished =
+            sweep_in(&scratch, "project", &["--setup", "../keys.txt", "--copy", copy, "../script"]);
+        let errors = finished.stderr();
+        assert_eq!(finished.status(), status, "{errors}");
+        assert_eq!(saved_names(&scratch, &errors), ["key"], "{errors}");
+    }
+}
+
+#[test]
+fn file_is_saved_even_if_another_copy_takes_its_place() {
+    let scratch = scratch_with("rm ~/key");
+    create(&scratch, "key");
+    create(&scratch, "other/key");
+    let errors =
+        sweep(&scratch, &["--copy", "key", "--copy", "tmp/../other/key", "./script"]).stderr();
+    assert_eq!(saved_names(&scratch, &errors), ["key"]);
 }

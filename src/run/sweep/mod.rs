@@ -36,6 +36,7 @@ use judge::{Evidence, Judgment, judge, judge_second_run};
 use observation::Observation;
 pub use options::SweepOptions;
 use options::Varying;
+use originals::Originals;
 use summary::Summary;
 use trial::Trial;
 use working_directory::Template;
@@ -54,10 +55,29 @@ struct Sweep<'a> {
 
 /// Sweeps the program, prints the findings, and returns kmu's exit status.
 pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result<Status, Error> {
-    let testbed = &Testbed::prepare(scenario)?;
-    let files = Template::new(&options.copy, &options.program, testbed)?;
-    let originals = files.watch_originals(&options.program, &testbed.working_directory)?;
+    let mut originals = Originals::watch(options, &scenario)?;
+    let testbed = match Testbed::prepare(scenario) {
+        Ok(testbed) => testbed,
+        Err(error) => {
+            originals.rescue_changed();
+            return Err(error);
+        }
+    };
 
+    let status = run_and_report(options, &testbed, format, &mut originals);
+    // Some earlier contents are in the testbed's directory, so it must still exist.
+    originals.rescue_changed();
+    status
+}
+
+fn run_and_report(
+    options: &SweepOptions,
+    testbed: &Testbed,
+    format: Format,
+    originals: &mut Originals,
+) -> Result<Status, Error> {
+    let files = Template::new(&options.copy, &options.program, testbed)?;
+    originals.watch_after_setup(&files, options, &testbed.working_directory);
     let sweep = Sweep {
         options,
         testbed,
@@ -66,13 +86,7 @@ pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result
         second_run: OnceLock::new(),
         is_parallel: false.into(),
     };
-    let status = run_and_report(&sweep);
-    originals.rescue_changed();
-    status
-}
 
-fn run_and_report(sweep: &Sweep<'_>) -> Result<Status, Error> {
-    let Sweep { options, testbed, format, .. } = *sweep;
     let first_runs = if options.only.is_some() { 1 } else { 2 };
     let normal = sweep.first_runs(first_runs)?;
     for warning in normal_run::warnings(&normal) {

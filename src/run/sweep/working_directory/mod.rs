@@ -6,7 +6,6 @@
 mod command;
 mod listing;
 mod paths;
-mod watch;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -22,7 +21,7 @@ use crate::run::Error;
 use crate::run::process::{self, Signals};
 use crate::run::testbed::Testbed;
 use crate::shell::warn;
-use command::interpreted_script;
+pub use command::interpreted_script;
 pub use listing::nonempty_files;
 use paths::{follow, place_within, relative_path};
 
@@ -83,6 +82,17 @@ impl<'a> Template<'a> {
     /// Creates a run's working directory.
     pub fn copy_to(&self, directory: &Path) -> Result<(), Error> {
         self.write(directory, CopyFrom::Template)
+    }
+
+    /// The place of each regular file, and the canonical path of its original.
+    pub fn files(&self) -> impl Iterator<Item = (&Path, &Path)> {
+        let files = self.entries.iter().filter(|(_, entry)| entry.metadata.is_file());
+        files.map(|(place, entry)| (place.as_path(), entry.source.as_path()))
+    }
+
+    /// The path of the template's own copy of a file, which no run uses.
+    pub fn path_of(&self, place: &Path) -> PathBuf {
+        self.directory.join(place)
     }
 
     /// Whether the plan already has `script`, or a link on the way to it.
@@ -222,7 +232,7 @@ impl<'a> Template<'a> {
 
         let source = match from {
             CopyFrom::Originals => entry.source.clone(),
-            CopyFrom::Template => self.directory.join(place),
+            CopyFrom::Template => self.path_of(place),
         };
         if entry.is_dir() {
             fs::create_dir_all(&copy)?;

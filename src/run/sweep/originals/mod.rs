@@ -1,7 +1,11 @@
 //! Watches the user's own files during a sweep. kmu is no sandbox, so it can't keep a program from
 //! overwriting them, but it can say so and save what they contained.
 
+mod selection;
+mod tree;
+
 use std::collections::BTreeMap;
+use std::env;
 use std::fs::{self, File, Metadata};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -9,10 +13,14 @@ use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
+use super::options::SweepOptions;
+use super::working_directory::Template;
 use crate::files::private_dir::{create_private_dir, temp_dir};
 use crate::files::write_file::sync_directory;
+use crate::run::{Error, Scenario};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::warn;
+use selection::Selection;
 
 /// How many bytes to hold of the files that have no copy.
 const MEMORY_LIMIT: u64 = 64 << 20;
@@ -20,15 +28,19 @@ const MEMORY_LIMIT: u64 = 64 << 20;
 /// How the name of the directory with the saved files starts.
 const RESCUE_PREFIX: &str = "kmu-originals-";
 
-/// Directories that other tools rewrite in the normal course of things.
-const UNWATCHED: [&str; 2] = [".git", "__pycache__"];
-
 const ADVICE: &str = "If you didn't make these changes, let the program work on copies: pass \
     --copy . and use relative paths. A link to a file elsewhere needs a --copy of its own.";
 
-/// The watched files, by absolute path.
-#[derive(Default)]
-pub struct Originals(BTreeMap<PathBuf, Earlier>);
+const SETUP_ADVICE: &str =
+    "If --setup wrote them, note that it runs in the current directory, even with --copy.";
+
+pub struct Originals {
+    /// The watched files, by canonical path.
+    files: BTreeMap<PathBuf, Earlier>,
+    /// What is left of [`MEMORY_LIMIT`].
+    available: u64,
+    has_setup: bool,
+}
 
 /// What is known about a file as it was when the sweep began.
 enum Earlier {
@@ -40,41 +52,75 @@ enum Earlier {
 }
 
 impl Originals {
-    pub fn watch_copied(&mut self, original: &Path, copy: PathBuf) {
-        self.0.insert(original.to_owned(), Earlier::Copy(copy));
+    /// Starts watching. This must come before `--setup`, which can overwrite files too.
+    pub fn watch(options: &SweepOptions, scenario: &Scenario) -> Result<Self, Error> {
+        let current = env::current_dir().map_err(Error::in_file(Path::new(".")))?;
+        let selection = Selection::new(options, &current);
+        let has_setup = scenario.setup.is_some();
+
+        let mut originals = Self { files: BTreeMap::new(), available: MEMORY_LIMIT, has_setup };
+        originals.hold_in_memory(selection.nearby);
+        if has_setup {
+            originals.hold_in_memory(selection.copied);
+            originals.hold_in_memory(selection.others);
+        } else {
+            // Nothing changes a file before it is copied, so it needs memory only if another
+            // `--copy` takes its place.
+            originals.hold_in_memory(selection.others);
+            originals.hold_in_memory(selection.copied);
+        }
+        Ok(originals)
     }
 
-    /// Watches those of `paths` that lead to a regular file, and aren't watched yet.
-    pub fn watch_in_memory(&mut self, paths: &[PathBuf]) {
-        let mut files = regular_files(paths);
+    /// Takes the earlier contents of copied files from the `template`, which has no limit on size,
+    /// and adds the files that the setup has created beside the program.
+    pub fn watch_after_setup(
+        &mut self,
+        template: &Template<'_>,
+        options: &SweepOptions,
+        current: &Path,
+    ) {
+        for (place, original) in template.files() {
+            let is_intact = self.files.get(original).is_none_or(|old| old.is_intact(original));
+            if is_intact && selection::is_watched(place) {
+                self.files.insert(original.to_owned(), Earlier::Copy(template.path_of(place)));
+            }
+        }
+        if self.has_setup {
+            self.hold_in_memory(selection::beside_program(&options.program, current));
+        }
+    }
+
+    /// Reads those of `files` that aren't watched yet, as far as they fit.
+    fn hold_in_memory(&mut self, files: selection::Files) {
+        let mut files = Vec::from_iter(files);
         // Keys are small, so start with the smallest files.
         files.sort_by_key(|(_, metadata)| metadata.len());
 
-        let mut available = MEMORY_LIMIT;
         for (path, metadata) in files {
-            if self.0.contains_key(&path) {
+            if self.files.contains_key(&path) {
                 continue;
             }
-            if metadata.len() <= available
-                && let Ok(contents) = fs::read(&path)
+            if metadata.len() <= self.available
+                && let Ok(contents) = read_start(&path, metadata.len())
             {
-                available -= metadata.len();
-                self.0.insert(path, Earlier::Contents(Zeroizing::new(contents)));
+                self.available -= metadata.len();
+                self.files.insert(path, Earlier::Contents(contents));
             } else {
-                self.0.insert(path, Earlier::Metadata(metadata));
+                self.files.insert(path, Earlier::Metadata(metadata));
             }
         }
     }
 
     /// Names the files that have changed or disappeared, and saves their earlier contents.
     pub fn rescue_changed(mut self) {
-        self.0.retain(|path, earlier| !earlier.is_intact(path));
-        if self.0.is_empty() {
+        self.files.retain(|path, earlier| !earlier.is_intact(path));
+        if self.files.is_empty() {
             return;
         }
 
         let mut lines = vec![String::from("these files changed or disappeared during the sweep:")];
-        lines.extend(self.0.keys().map(|path| format!("  {}", printable(path))));
+        lines.extend(self.files.keys().map(|path| format!("  {}", printable(path))));
         match create_private_dir(&temp_dir(), RESCUE_PREFIX) {
             Ok(directory) => {
                 lines.push(String::from("Their earlier contents are here, until you delete them:"));
@@ -86,14 +132,17 @@ impl Originals {
             }
         }
         lines.push(ADVICE.to_owned());
+        if self.has_setup {
+            lines.push(SETUP_ADVICE.to_owned());
+        }
         warn(&lines.join("\n"));
     }
 
     /// Saves each file's earlier contents, and returns a message for each that can't be saved.
     fn save_all(&self, directory: &Path) -> Vec<String> {
-        let depth = common_directory(self.0.keys()).components().count();
+        let depth = common_directory(self.files.keys()).components().count();
         let mut errors = Vec::new();
-        for (path, earlier) in &self.0 {
+        for (path, earlier) in &self.files {
             let relative: PathBuf = path.components().skip(depth).collect();
             let saved = directory.join(relative);
             if let Err(error) = earlier.save(&saved) {
@@ -105,20 +154,6 @@ impl Originals {
         }
         errors
     }
-}
-
-/// The canonical path and metadata of each regular file that one of `paths` leads to.
-fn regular_files(paths: &[PathBuf]) -> Vec<(PathBuf, Metadata)> {
-    let mut files = Vec::new();
-    for path in paths {
-        if let Ok(target) = path.canonicalize()
-            && let Ok(metadata) = target.metadata()
-            && metadata.is_file()
-        {
-            files.push((target, metadata));
-        }
-    }
-    files
 }
 
 impl Earlier {
@@ -182,20 +217,11 @@ fn starts_with(path: &Path, mut prefix: impl BufRead) -> bool {
     false
 }
 
-/// The paths of everything that is directly in `directory`.
-pub fn children(directory: &Path) -> Vec<PathBuf> {
-    match fs::read_dir(directory) {
-        Ok(entries) => entries.flatten().map(|entry| entry.path()).collect(),
-        Err(error) => {
-            warn(&format_args!("can't watch {} for changes: {error}", directory.display()));
-            Vec::new()
-        }
-    }
-}
-
-/// Whether a copied file with this relative path is watched.
-pub fn is_watched(place: &Path) -> bool {
-    !UNWATCHED.iter().any(|directory| place.iter().any(|name| name == *directory))
+/// Reads at most `length` bytes, because a file may be growing, or be a stream in `/proc`.
+fn read_start(path: &Path, length: u64) -> io::Result<Zeroizing<Vec<u8>>> {
+    let mut contents = Zeroizing::new(Vec::with_capacity(length.try_into().unwrap_or(0)));
+    File::open(path)?.take(length).read_to_end(&mut contents)?;
+    Ok(contents)
 }
 
 /// The deepest directory that contains all of these absolute paths.
