@@ -1,11 +1,15 @@
 //! The file that `--report` writes, which must not be one of the run's inputs.
 
 use std::ffi::OsStr;
-use std::io;
 use std::os::unix::ffi::OsStrExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::{env, io};
 
+use rustix::fs::{Access, access};
+
+use super::testbed::search_path;
 use super::{Error, RunOptions, Scenario, expected, report};
+use crate::files::descriptor::is_standard_input;
 use crate::files::write_file::is_same_file;
 
 /// What may precede a file's name, as in `--in=FILE`, `@FILE`, `file:FILE` and `file://FILE`.
@@ -47,14 +51,28 @@ fn role_as_input(file: &Path, options: &RunOptions, scenario: &Scenario) -> Opti
         }
     }
 
+    if file.is_file() && is_standard_input(file) {
+        return Some("is the standard input");
+    }
+
     let (program, arguments) = options.program.split_first()?;
-    if program.as_bytes().contains(&b'/') && is_same_file(Path::new(program), file) {
+    if find_program(program).is_some_and(|program| is_same_file(&program, file)) {
         return Some("is the program");
     }
     if arguments.iter().any(|argument| names(argument, file)) && is_worth_keeping(file) {
         return Some("is one of the program's arguments");
     }
     None
+}
+
+/// The file that the system would execute for this name.
+fn find_program(name: &OsStr) -> Option<PathBuf> {
+    if name.as_bytes().contains(&b'/') {
+        return Some(name.into());
+    }
+    env::split_paths(&search_path())
+        .map(|directory| directory.join(name))
+        .find(|file| file.is_file() && access(file, Access::EXEC_OK).is_ok())
 }
 
 /// Whether an argument names `file`, either as a whole or after a prefix.

@@ -135,9 +135,7 @@ impl ClusterCopy {
             symlink(&kmu, bin.join(name))?;
         }
 
-        let search_path =
-            env::var_os("PATH").unwrap_or_else(|| "/usr/local/bin:/usr/bin:/bin".into());
-        Ok(Self { run, search_path, variables: variables.clone(), directory })
+        Ok(Self { run, search_path: search_path(), variables: variables.clone(), directory })
     }
 
     pub fn directory(&self) -> &Path {
@@ -208,6 +206,11 @@ impl Drop for ClusterCopy {
         // If this fails, deleting the directory ends the run too.
         let _ = self.run.end();
     }
+}
+
+/// The user's `PATH`, or the usual one if it isn't set.
+pub fn search_path() -> OsString {
+    env::var_os("PATH").unwrap_or_else(|| "/usr/local/bin:/usr/bin:/bin".into())
 }
 
 /// Creates a cluster in the directory `state`: a new one, or a copy of `--from`.

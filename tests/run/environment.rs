@@ -37,6 +37,35 @@ fn exit_status_is_that_of_the_program_or_tells_why_it_did_not_run() {
 }
 
 #[test]
+fn report_never_overwrites_a_regular_file_on_standard_input() {
+    let scratch = scratch_with("hsm findKey");
+    scratch.shell("echo kept > input; ln -s input link");
+    for (input, report, status) in [
+        ("input", "input", 125),
+        ("input", "link", 125),
+        ("input", "keys.txt", 0),
+        ("/dev/null", "/dev/null", 0),
+    ] {
+        let mut run = command(&scratch, &["run", "--report", report, "./script"]);
+        run.stdin(std::fs::File::open(scratch.path(input)).unwrap());
+        assert_eq!(Finished(run.output().unwrap()).status(), status, "{report}");
+        assert_eq!(scratch.read("input"), "kept\n");
+    }
+}
+
+#[test]
+fn report_never_overwrites_the_program_that_is_found_on_the_path() {
+    let scratch = scratch_with("hsm findKey");
+    scratch.shell("mkdir notes tools; echo text > notes/job; cp script tools/job");
+    for (report, status) in [("tools/job", 125), ("notes/job", 0), ("job", 0)] {
+        let mut run = command(&scratch, &["run", "--report", report, "job"]);
+        run.env("PATH", "notes:tools");
+        assert_eq!(Finished(run.output().unwrap()).status(), status, "{report}");
+        assert_eq!(scratch.read("tools/job"), scratch.read("script"));
+    }
+}
+
+#[test]
 fn run_leaves_the_users_cluster_alone_even_through_sudo_and_from() {
     let scratch =
         scratch_with("sudo -E -Hn A=b kmu --login deleteKey -k 6 && ! sudo -u someone true");
