@@ -74,3 +74,42 @@ fn command_is_listed_once_whatever_names_it_had() {
     let printed = on_script(&scratch, "sweep", &["--varying", "labels"]).stdout();
     assert_eq!(printed.matches("command: genSymKey").count(), 1, "{printed}");
 }
+
+#[test]
+fn refusal_adds_only_the_kinds_that_vary_to_those_that_were_given() {
+    for (body, given, suggested) in [
+        (format!("must {CREATE} -l key-$$ -id $$"), &[][..], "labels,ids"),
+        (format!("must {CREATE} -l key-$$; must {EXPORT}"), &[], "labels,files"),
+        (format!("must {CREATE} -l key -id $$; must {EXPORT}"), &[], "ids,files"),
+        (format!("must {CREATE} -l key-$$"), &["--varying", "files"], "labels,files"),
+    ] {
+        let errors = on_script(&scratch_with(&body), "sweep", given).stderr();
+        assert!(errors.ends_with(&format!(" --varying {suggested} -- ./script\n")), "{errors}");
+    }
+}
+
+#[test]
+fn rotation_must_pass_its_label_or_id_on_to_a_key_of_the_same_class() {
+    for (name, value, detail) in [
+        ("label", "app", "missing: the secret key \"app\""),
+        ("id", "0x6964", "missing: the secret key with the ID id"),
+    ] {
+        let set = format!("cloudhsm-cli key set-attribute --name {name} --filter key-reference");
+        let rotation = format!(
+            "set -e; {CREDENTIALS}; once; must {CREATE} -l new
+            {set}=0x6 --value $(printf 0x%08x $$)
+            {set}=0x9 --value {value}"
+        );
+        for (ending, expected) in [("", json!([])), ("| cat", json!([[detail]]))] {
+            let scratch = scratch_with(&format!("{rotation} {ending}"));
+            // The pair keeps the same label, but is no substitute for the secret key.
+            scratch
+                .write("keys.txt", format!("{CREATE} -l app -id id\ngenECCKeyPair -i 2 -l app\n"));
+
+            let (_, findings) =
+                sweep(&scratch, &["--varying", "labels,ids", "--only", "request 6: stop before"]);
+            let details: Vec<_> = findings.iter().map(|finding| &finding["details"]).collect();
+            assert_eq!(json!(details), expected, "{name}");
+        }
+    }
+}

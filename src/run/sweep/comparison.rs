@@ -1,18 +1,19 @@
 //! Compares the outcomes of two runs, apart from handles, key material and the names that
 //! `--varying` leaves out.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::path::Path;
 
 use super::options::Varying;
 use super::outcome::{Damage, RunOutcome};
 use crate::run::item::Item;
-use crate::run::key_state::{Attributes, ID, KeyState, LABEL};
+use crate::run::key_state::{Attributes, ID, KeyState, LABEL, id_text};
 use crate::run::snapshot::Snapshot;
 
 #[derive(Clone, Copy)]
 pub struct Comparison<'a> {
-    /// The cluster before the program first ran. Only the names that it lacks can vary.
+    /// The cluster before the program first ran. Only names that are set later can vary.
     pub initial: &'a Snapshot,
     pub varying: &'a [Varying],
 }
@@ -24,6 +25,13 @@ struct Entry {
     attributes: Attributes,
 }
 
+/// A label or ID, with the kind of object that has it, such as `secret key`.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Name {
+    Label { kind: String, label: Vec<u8> },
+    Id { kind: String, id: Vec<u8> },
+}
+
 impl Comparison<'_> {
     /// How an outcome falls short of the `expected` one.
     pub fn differences(&self, actual: &RunOutcome, expected: &RunOutcome) -> Vec<Damage> {
@@ -33,12 +41,12 @@ impl Comparison<'_> {
     }
 
     pub fn cluster_differences(&self, actual: &Snapshot, expected: &Snapshot) -> Vec<Damage> {
-        let actual = self.entries(actual);
-        let expected = self.entries(expected);
-        let mut extra = surplus(&actual, &expected);
+        let actual_entries = self.entries(actual);
+        let expected_entries = self.entries(expected);
+        let mut extra = surplus(&actual_entries, &expected_entries);
 
         let mut damage = Vec::new();
-        for Entry { description, attributes } in surplus(&expected, &actual) {
+        for Entry { description, attributes } in surplus(&expected_entries, &actual_entries) {
             // A missing and an extra entry with the same description are one entry that differs.
             match extra.iter().position(|entry| entry.description == description) {
                 Some(index) => {
@@ -49,6 +57,17 @@ impl Comparison<'_> {
             }
         }
         damage.extend(extra.into_iter().map(|entry| Damage::Extra(entry.description)));
+
+        // The entries omit a name that moves to another key, as in a rotation. But a name that
+        // exists both before and after a normal run isn't generated, so it must not disappear.
+        if damage.is_empty() && !self.varying.is_empty() {
+            let actual_names = names(actual);
+            for name in names(self.initial).intersection(&names(expected)) {
+                if !actual_names.contains(name) {
+                    damage.push(Damage::Missing(name.to_string()));
+                }
+            }
+        }
         damage
     }
 
@@ -106,7 +125,7 @@ impl Comparison<'_> {
     }
 
     fn item_entry(&self, item: &Item) -> Entry {
-        // Items have no lasting handles, so they are recognized by their contents.
+        // Items have no stable handles, so they are recognized by their contents.
         let earlier = self.initial.items.iter().filter(|old| old.contents() == item.contents());
         let earlier: Vec<_> = earlier.map(Item::attributes).collect();
 
@@ -135,6 +154,44 @@ impl Comparison<'_> {
         }
         entry
     }
+}
+
+impl fmt::Display for Name {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Label { kind, label } => {
+                write!(formatter, "the {kind} {:?}", String::from_utf8_lossy(label))
+            }
+            Self::Id { kind, id } => write!(formatter, "the {kind} with the ID {}", id_text(id)),
+        }
+    }
+}
+
+/// The nonempty labels and IDs of a cluster's keys, certificates and data objects.
+fn names(snapshot: &Snapshot) -> BTreeSet<Name> {
+    let mut names = BTreeSet::new();
+    let mut add = |kind: &str, attributes: &Attributes| {
+        if let Some(label) = attributes.get(LABEL)
+            && !label.is_empty()
+        {
+            names.insert(Name::Label { kind: kind.to_owned(), label: label.clone() });
+        }
+        if let Some(id) = attributes.get(ID)
+            && !id.is_empty()
+        {
+            names.insert(Name::Id { kind: kind.to_owned(), id: id.clone() });
+        }
+    };
+
+    for key in snapshot.keys.values() {
+        add(&format!("{} key", key.name.class_name()), &key.attributes);
+    }
+    for item in &snapshot.items {
+        if let Some(class) = item.object_class() {
+            add(class, &item.attributes());
+        }
+    }
+    names
 }
 
 /// The entries that remain of `counts` once the `others` are taken away.

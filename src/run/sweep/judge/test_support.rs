@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use crate::run::calls::{Call, Calls, Creation};
-use crate::run::key_state::{KeyName, KeyState};
+use crate::run::key_state::{KeyName, KeyState, LABEL};
 use crate::run::process::Status;
 use crate::run::snapshot::Snapshot;
 use crate::run::sweep::observation::{FailedCheck, Observation};
@@ -131,5 +131,7 @@ impl Model {
 
 fn key(label: &str) -> KeyState {
     let name = KeyName { class: Class::Secret as u8, label: label.to_owned() };
-    KeyState { name, ..KeyState::default() }
+    let mut key = KeyState { name, ..KeyState::default() };
+    key.attributes.set(LABEL, label);
+    key
 }

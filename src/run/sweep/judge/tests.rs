@@ -4,6 +4,7 @@ use super::test_support::Model;
 use super::{Evidence, Judgment, TrialVerdict, judge, judge_second_run};
 use crate::run::sweep::comparison::Comparison;
 use crate::run::sweep::observation::Observation;
+use crate::run::sweep::options::Varying;
 use crate::run::sweep::outcome::Damage;
 use crate::run::sweep::trial::Trial;
 
@@ -13,15 +14,20 @@ const SCATTERED_HANDLE: u64 = 0xabcd;
 struct Program {
     normal: Observation,
     has_check: bool,
+    varying: &'static [Varying],
 }
 
 fn normally(steps: &str) -> Program {
-    Program { normal: Model::new().run(steps), has_check: false }
+    Program { normal: Model::new().run(steps), has_check: false, varying: &[] }
 }
 
 impl Program {
     fn with_check(self) -> Self {
         Self { has_check: true, ..self }
+    }
+
+    fn varying(self, varying: &'static [Varying]) -> Self {
+        Self { varying, ..self }
     }
 
     /// Each case is a trial's name, its `run` or `run | rerun`, and the expected judgment.
@@ -50,7 +56,7 @@ impl Program {
             normal: &self.normal,
             run: &runs[0],
             rerun: runs.get(1),
-            comparison: Comparison { initial: before, varying: &[] },
+            comparison: Comparison { initial: before, varying: self.varying },
             has_check: self.has_check,
         })
     }
@@ -368,6 +374,37 @@ fn handles_and_padding_must_not_matter() {
         ("handles", "fail", "FixedHandles: the program exited with 1"),
         ("padding", "fail", "UnhandledPadding: the program exited with 1"),
         ("padding", "create m4; write f", "UnhandledPadding: missing: n4; extra: m4"),
+    ]);
+}
+
+#[test]
+fn varying_label_is_required_only_if_it_exists_before_and_after_a_normal_run() {
+    let trial = "request 3: stop before";
+    normally("create n; rename a old1; rename n a").varying(&[Varying::Labels]).judges(&[
+        (trial, "create n; rename a old2; blocked rename n a; rename n a", "Survived"),
+        (trial, "create n; rename a old2; blocked rename n a", "FalseSuccess: missing: a"),
+        (
+            trial,
+            "create n; rename a old2; blocked rename n a; fail | find",
+            "UnsafeRerun: missing: a",
+        ),
+        (trial, "create n; rename a old2; blocked rename n a; fail | fail", "HalfDone: missing: a"),
+    ]);
+    normally("create n; rename a old1; rename n new").varying(&[Varying::Labels]).judges(&[
+        (trial, "create n; rename a old2; blocked rename n new", "Survived"),
+        (
+            "request 1: stop before",
+            "blocked create n; rename a old2",
+            "FalseSuccess: missing: a secret key with a new label",
+        ),
+    ]);
+}
+
+#[test]
+fn varying_files_are_only_counted() {
+    normally("find; write f").varying(&[Varying::Files]).judges(&[
+        ("request 1: stop before", "blocked find; write g", "Survived"),
+        ("request 1: stop before", "blocked find", "FalseSuccess: missing: a file"),
     ]);
 }
 
