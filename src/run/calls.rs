@@ -2,6 +2,7 @@
 //! request.
 
 use std::collections::{HashMap, HashSet};
+use std::path::Path;
 
 use super::differences::{KnownDifference, Severity};
 use kmu_cluster_setup::cryptoki;
@@ -137,6 +138,14 @@ impl Calls {
 impl Call {
     fn requests_with_self(&self) -> impl Iterator<Item = (&SentRequest, &Self)> {
         self.requests.iter().map(move |request| (request, self))
+    }
+
+    /// The absolute paths of the files that the command names.
+    pub fn files(&self) -> impl Iterator<Item = &Path> {
+        self.arguments.iter().filter_map(|argument| match argument {
+            Argument::File(_, path) => Some(Path::new(path)),
+            _ => None,
+        })
     }
 
     /// Whether the tool refused the command without contacting the cluster, as for a missing flag.

@@ -468,3 +468,39 @@ fn git_files_and_locked_directories_are_not_part_of_the_outcome() {
         assert_eq!(sweep(&scratch, &["--deny-warnings"]), (0, Vec::new()), "{step}");
     }
 }
+
+#[test]
+fn output_of_an_earlier_run_hides_no_failure() {
+    for (body, file) in [
+        ("hsm getCaviumPrivKey -k 7 -out key", "key"),
+        ("mkdir -p out; cd out; hsm getAttribute -o 8 -a 512 -out ../out/key", "out/key"),
+        (
+            "[ -e key ] || { echo > key; ln -s key link; }; hsm getCaviumPrivKey -k 7 -out link",
+            "link",
+        ),
+    ] {
+        let scratch = scratch_with(body);
+        on_script(&scratch, "run", &[]).succeeded();
+        scratch.shell(&format!("touch -t 200101010000 {file}"));
+
+        let expected = format!("2, stop before: false success [not rewritten: the file {file}]");
+        let options = ["--copy", ".", "--only", "request 2: stop before"];
+        assert_eq!(verdicts(&scratch, &options), (1, vec![expected]));
+    }
+}
+
+#[test]
+fn correct_script_passes_with_the_files_of_an_earlier_run() {
+    for body in [
+        "(must findKey) && date >> log; must exportPubKey -k 6 -out key",
+        "for try in 1 2; do (must exportPubKey -k 6 -out key-$try) && exit; done; false",
+        r#"must genSymKey -t 31 -s 16 -l new
+        handle=$(echo "$out" | sed -n 's/.*Key Handle: *//p')
+        must getAttribute -o $handle -a 512 -out key-$(printf %x $handle)"#,
+    ] {
+        let scratch = scratch_with(body);
+        on_script(&scratch, "run", &[]).succeeded();
+        let (status, found) = verdicts(&scratch, &["--copy", "."]);
+        assert_eq!(status, 0, "{body}: {found:?}");
+    }
+}

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::options::Varying;
 use super::outcome::{Damage, RunOutcome};
@@ -36,7 +36,7 @@ impl Comparison<'_> {
     /// How an outcome falls short of the `expected` one.
     pub fn differences(&self, actual: &RunOutcome, expected: &RunOutcome) -> Vec<Damage> {
         let mut damage = self.cluster_differences(&actual.snapshot, &expected.snapshot);
-        damage.extend(self.missing_files(actual, expected));
+        damage.extend(self.missing_files(&actual.files, &expected.files));
         damage
     }
 
@@ -73,16 +73,20 @@ impl Comparison<'_> {
 
     /// The `expected` files that are missing. Extra ones, such as an error log, are harmless. A
     /// file may have other numbers in its name, such as a time, a process ID or a count of attempts.
-    pub fn missing_files(&self, actual: &RunOutcome, expected: &RunOutcome) -> Vec<Damage> {
+    pub fn missing_files(
+        &self,
+        actual: &BTreeSet<PathBuf>,
+        expected: &BTreeSet<PathBuf>,
+    ) -> Vec<Damage> {
         if self.varying.contains(&Varying::Files) {
-            let missing = expected.files.len().saturating_sub(actual.files.len());
+            let missing = expected.len().saturating_sub(actual.len());
             return if missing == 0 { Vec::new() } else { vec![Damage::FewerFiles(missing)] };
         }
 
         let mut extra: Vec<_> =
-            actual.files.difference(&expected.files).map(|file| without_numbers(file)).collect();
+            actual.difference(expected).map(|file| without_numbers(file)).collect();
         let mut damage = Vec::new();
-        for file in expected.files.difference(&actual.files) {
+        for file in expected.difference(actual) {
             let pattern = without_numbers(file);
             if let Some(index) = extra.iter().position(|other| *other == pattern) {
                 extra.remove(index);

@@ -187,7 +187,7 @@ impl Finding<'_> {
                 "delete keys last, and only if all else worked; if the steps are independent, use \
                  --check",
             ),
-            Damage::MissingFile(_) | Damage::FewerFiles(_) => {
+            Damage::MissingFile(_) | Damage::FewerFiles(_) | Damage::StaleFile(_) => {
                 Some("if a file is optional, judge the runs with --check instead")
             }
             _ => None,

@@ -139,9 +139,12 @@ impl Sweep<'_> {
     fn first_runs(&self, count: usize) -> Result<Observation, Error> {
         let jobs = self.options.jobs.into();
         let mut runs = jobs::map(&vec![(); count], jobs, |()| self.normal_run(), Result::is_err);
-        let first = runs.remove(0)?;
+        let mut first = runs.remove(0)?;
         for other in runs {
-            agreement::check(&first, &other?, self.options, self.testbed, self.format)?;
+            let other = other?;
+            agreement::check(&first, &other, self.options, self.testbed, self.format)?;
+            // A trial needn't rewrite a file that only some normal runs do.
+            first.outcome.rewritten_outputs.retain(|file| other.outcome.rewritten.contains(file));
         }
         Ok(first)
     }

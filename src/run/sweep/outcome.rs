@@ -11,6 +11,10 @@ use crate::run::snapshot::Snapshot;
 pub struct RunOutcome {
     pub snapshot: Snapshot,
     pub files: BTreeSet<PathBuf>,
+    /// The copied files that have a new modification time.
+    pub rewritten: BTreeSet<PathBuf>,
+    /// Those of `rewritten` that a tool's command names. The others may be logs or caches.
+    pub rewritten_outputs: BTreeSet<PathBuf>,
 }
 
 /// A way in which a run falls short of a normal one. Most variants hold a description of a key or
@@ -21,6 +25,8 @@ pub enum Damage {
     MissingFile(PathBuf),
     /// This many files are missing, and their names vary.
     FewerFiles(usize),
+    /// A copied file that a normal run rewrites is still the old one.
+    StaleFile(PathBuf),
     Extra(String),
     /// A key has the expected class and label, but other attributes.
     Different(String),
@@ -51,6 +57,9 @@ impl fmt::Display for Damage {
             Self::MissingFile(file) => write!(formatter, "missing: the file {}", file.display()),
             Self::FewerFiles(1) => formatter.write_str("missing: a file"),
             Self::FewerFiles(count) => write!(formatter, "missing: {count} files"),
+            Self::StaleFile(file) => {
+                write!(formatter, "not rewritten: the file {}", file.display())
+            }
             Self::Extra(item) => write!(formatter, "extra: {item}"),
             Self::Different(item) => write!(formatter, "different: {item}"),
             Self::Lost(item) => write!(formatter, "lost: {item}"),

@@ -1,5 +1,6 @@
 //! A trial's own cluster and working directory, in which the program runs one or more times.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -10,6 +11,7 @@ use super::options::SweepOptions;
 use super::outcome::RunOutcome;
 use super::output::Output;
 use super::working_directory::{self, Template, nonempty_files};
+use crate::run::calls::Call;
 use crate::run::process::{Group, Status};
 use crate::run::report::Report;
 use crate::run::testbed::{ClusterCopy, Testbed};
@@ -20,6 +22,7 @@ use kmu_cluster_setup::run::Conditions;
 pub struct Workspace<'a> {
     options: &'a SweepOptions,
     testbed: &'a Testbed,
+    files: &'a Template<'a>,
     cluster: ClusterCopy,
     pub directory: PathBuf,
     program: Vec<OsString>,
@@ -40,14 +43,14 @@ impl<'a> Workspace<'a> {
     pub fn new(
         options: &'a SweepOptions,
         testbed: &'a Testbed,
-        files: &Template<'_>,
+        files: &'a Template<'a>,
     ) -> Result<Self, Error> {
         let mut cluster = testbed.copy_cluster()?;
         let directory = cluster.directory().join("work");
         files.copy_to(&directory)?;
         cluster.search_path = files.search_path(&cluster.search_path, &directory);
         let program = files.command(&options.program, &directory)?;
-        Ok(Self { options, testbed, cluster, directory, program, is_shown: false })
+        Ok(Self { options, testbed, files, cluster, directory, program, is_shown: false })
     }
 
     /// Runs the program on whatever earlier runs have left. `title` introduces it if it is shown.
@@ -66,13 +69,26 @@ impl<'a> Workspace<'a> {
             stderr::print_text(&format!("\n{}\n", report.render(Format::Text)));
         }
 
+        let calls = self.cluster.calls(&self.directory)?;
+        let rewritten = self.files.rewritten_files(&self.directory);
+        let mut rewritten_outputs = BTreeSet::new();
+        for file in calls.list.iter().flat_map(Call::files) {
+            if let Ok(place) = file.strip_prefix(&self.directory)
+                && rewritten.contains(place)
+            {
+                rewritten_outputs.insert(place.to_owned());
+            }
+        }
+
         Ok(Observation {
             status: execution.status,
             progress: self.cluster.progress()?,
-            calls: self.cluster.calls(&self.directory)?,
+            calls,
             outcome: RunOutcome {
                 snapshot: self.testbed.snapshot(&self.cluster)?,
                 files: nonempty_files(&self.directory)?,
+                rewritten,
+                rewritten_outputs,
             },
             output: execution.output,
             failed_check: None,

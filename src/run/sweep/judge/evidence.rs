@@ -1,6 +1,7 @@
 //! What the judge knows about a trial, and the facts that follow from it.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::path::PathBuf;
 
 use crate::run::calls::Call;
 use crate::run::key_state::{KeyName, KeyState};
@@ -126,14 +127,40 @@ impl Evidence<'_> {
         let has_recreated_keys =
             damage.is_empty() && !outcome.snapshot.has_handles_of(&normal.snapshot);
         let names_may_differ = self.trial == Trial::Handles || has_recreated_keys;
-        if !names_may_differ || outcome.files.len() < normal.files.len() {
-            damage.extend(self.comparison.missing_files(outcome, normal));
+        let missing_files = |actual: &BTreeSet<PathBuf>, expected: &BTreeSet<PathBuf>| {
+            if names_may_differ && actual.len() >= expected.len() {
+                return Vec::new();
+            }
+            self.comparison.missing_files(actual, expected)
+        };
+        damage.extend(missing_files(&outcome.files, &normal.files));
+
+        // An output may have gone to another name, so compare as if no old one had been copied.
+        let stale = self.stale_files();
+        let only_in_trial = &outcome.rewritten - &normal.rewritten;
+        let actual = &outcome.files - &stale;
+        let expected = &normal.files - &only_in_trial;
+        if !missing_files(&actual, &expected).is_empty() {
+            damage.extend(stale.into_iter().map(Damage::StaleFile));
         }
 
         if damage.is_empty() && self.undone_work() > 0 {
             damage.push(Damage::UndoneWork);
         }
         damage
+    }
+
+    /// The old outputs that a normal run rewrites, but the trial left as they were copied.
+    fn stale_files(&self) -> BTreeSet<PathBuf> {
+        // A later run may rightly skip an output, because it finds the job done.
+        if self.rerun.is_some() || self.trial.is_second_run() {
+            return BTreeSet::new();
+        }
+
+        let outcome = &self.run.outcome;
+        let mut stale = self.normal.outcome.rewritten_outputs.clone();
+        stale.retain(|file| outcome.files.contains(file) && !outcome.rewritten.contains(file));
+        stale
     }
 
     fn cluster_damage(&self) -> Vec<Damage> {

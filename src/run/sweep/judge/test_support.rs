@@ -8,6 +8,7 @@
 //! | `refused STEP` | The request fails without a fault |
 //! | `ignored STEP` | Like `blocked`, but the call succeeds, as it can on the other HSMs |
 //! | `write F` | The program writes a file |
+//! | `output F`, `touch F` | It rewrites a copied file, with or without naming it in a command |
 //! | `fail`, `hang`, `fail check` | How the run ends, if not with success |
 
 use std::collections::BTreeSet;
@@ -28,14 +29,16 @@ use kmu_hsm::key::Class;
 pub struct Model {
     cluster: Snapshot,
     files: BTreeSet<PathBuf>,
+    rewritten: BTreeSet<PathBuf>,
     pub next_handle: u64,
 }
 
 impl Model {
-    /// Starts with the keys `a` and `b`, and two named `twin`. The next handle is 4.
+    /// Starts with the keys `a` and `b`, and two named `twin`. The next handle is 4. The files
+    /// `old1` and `old2` are copied.
     pub fn new() -> Self {
         let mut model = Self::default();
-        model.run("create a; create b; create twin; create twin");
+        model.run("create a; create b; create twin; create twin; write old1; write old2");
         model
     }
 
@@ -49,6 +52,7 @@ impl Model {
         let mut calls = Calls::default();
         let mut status = Some(Status::SUCCESS);
         let mut failed_check = None;
+        let mut rewritten_outputs = BTreeSet::new();
         for step in steps.split(';') {
             let words: Vec<_> = step.split_whitespace().collect();
             match words[..] {
@@ -60,11 +64,23 @@ impl Model {
                 ["write", file] => {
                     self.files.insert(file.into());
                 }
+                ["touch", file] => {
+                    self.rewritten.insert(file.into());
+                }
+                ["output", file] => {
+                    self.rewritten.insert(file.into());
+                    rewritten_outputs.insert(file.into());
+                }
                 _ => self.call(&words, &mut calls),
             }
         }
 
-        let outcome = RunOutcome { snapshot: self.snapshot(), files: self.files.clone() };
+        let outcome = RunOutcome {
+            snapshot: self.snapshot(),
+            files: self.files.clone(),
+            rewritten: self.rewritten.clone(),
+            rewritten_outputs,
+        };
         Observation {
             status,
             calls,

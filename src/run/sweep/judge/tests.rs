@@ -409,6 +409,33 @@ fn varying_files_are_only_counted() {
 }
 
 #[test]
+fn old_output_must_be_rewritten_except_by_a_rerun_or_a_second_run() {
+    let trial = "request 1: stop before";
+    let stale = "FalseSuccess: not rewritten: the file old1";
+    normally("find; output old1; touch old2").judges(&[
+        (trial, "blocked find; touch old2; write log", stale),
+        (trial, "blocked find; output old1", "Survived"),
+        (trial, "blocked find; touch old1", "Survived"),
+        (trial, "blocked find; fail | find", "Harmless"),
+        ("second run, request 1: stop before", "blocked find", "Survived"),
+    ]);
+    normally("find; output old1")
+        .varying(&[Varying::Files])
+        .judges(&[(trial, "blocked find", stale)]);
+    normally("find; output old1").with_check().judges(&[(trial, "blocked find", "Survived")]);
+}
+
+#[test]
+fn old_output_may_stay_if_the_new_one_may_have_another_name() {
+    normally("create n; output old1").judges(&[
+        ("request 1: stop before", "blocked create n; create n; write old3", "Survived"),
+        ("request 1: stop before", "blocked create n; create n; output old2", "Survived"),
+        ("handles", "create n; write abcd", "Survived"),
+        ("handles", "create n", "FixedHandles: not rewritten: the file old1"),
+    ]);
+}
+
+#[test]
 fn check_replaces_the_comparisons_but_not_the_proof_of_a_loss() {
     normally("wrap a; delete a").with_check().judges(&[
         ("request 1: stop before", "blocked wrap a; delete a", "Survived"),

@@ -6,8 +6,26 @@ use std::path::{Path, PathBuf};
 
 use walkdir::WalkDir;
 
-use super::walk_error;
+use super::{Template, walk_error};
 use crate::run::Error;
+
+impl Template<'_> {
+    /// The places of the copied files that have a new modification time in a run's `directory`.
+    pub fn rewritten_files(&self, directory: &Path) -> BTreeSet<PathBuf> {
+        let mut files = BTreeSet::new();
+        for place in self.entries.keys() {
+            // Compare with the template, because the original's file system may keep finer times.
+            if let Ok(old) = self.path_of(place).metadata()
+                && let Ok(new) = directory.join(place).metadata()
+                && new.is_file()
+                && new.modified().ok() != old.modified().ok()
+            {
+                files.insert(place.clone());
+            }
+        }
+        files
+    }
+}
 
 /// The relative paths of the files in `directory` and below it that aren't empty. Git's own files
 /// are left out, because they are named after their contents.
