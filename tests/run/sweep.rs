@@ -504,3 +504,28 @@ fn correct_script_passes_with_the_files_of_an_earlier_run() {
         assert_eq!(status, 0, "{body}: {found:?}");
     }
 }
+
+#[test]
+fn key_deleted_after_its_backup_failed_is_named_first_and_gets_no_hint() {
+    let steps = "hsm wrapKey -k 7 -w 8 -m 4 -out saved; must deleteKey -k 7";
+    let scratch = scratch_with(steps);
+    let expected = "\
+FAIL  wrapKey (request 2) fails, but the program exits with 0
+      command: wrapKey -k 7 -w 8 -m 4 -out saved
+      deleted: the private key \"v1\", without its backup
+      missing: the file saved
+      kmu sweep ";
+    let printed = on_script(&scratch, "sweep", &["--only", "request 2: stop before"]).stdout();
+    assert!(printed.starts_with(expected), "{printed}");
+
+    // After two other findings, this one gets only a line.
+    write_script(
+        &scratch,
+        &format!("for f in a b; do hsm exportPubKey -k 6 -out $f; done; {steps}"),
+    );
+    let printed = on_script(&scratch, "sweep", &[]).stdout();
+    assert!(
+        printed.contains("false success at wrapKey (deleted: the private key \"v1\""),
+        "{printed}"
+    );
+}

@@ -97,6 +97,9 @@ impl Finding<'_> {
         if let Some(failed) = &self.result.failed {
             line += &format!(" at {}", failed.name);
         }
+        if let Some(loss @ Damage::DeletedWithoutBackup(_)) = self.damage.first() {
+            line += &format!(" ({loss})");
+        }
         format!("{line}; see --only '{}'", self.result.trial)
     }
 

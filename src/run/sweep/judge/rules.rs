@@ -48,20 +48,23 @@ pub fn lost_or_unreplaced_key(evidence: &Evidence<'_>) -> Option<Judgment> {
 
 /// The program deleted a key without the backup that a normal run makes.
 pub fn deletion_without_backup(evidence: &Evidence<'_>) -> Option<Judgment> {
-    let skipped = evidence.skipped_backups();
-    let mut damage = Vec::new();
-    for (handle, key) in evidence.deleted_keys() {
-        if skipped.contains(&handle) {
-            damage.push(Damage::DeletedWithoutBackup(key.name.to_string()));
-        }
-    }
-    finding(TrialVerdict::UnsafeDeletion, damage)
+    finding(TrialVerdict::UnsafeDeletion, keys_deleted_without_backup(evidence))
 }
 
 /// The program exited with 0, but didn't do its job.
 pub fn false_success(evidence: &Evidence<'_>) -> Option<Judgment> {
+    let shortfall = evidence.damage();
+    if shortfall.is_empty() {
+        return None;
+    }
+
+    // A deleted key is the worst damage, and its missing backup explains any skipped work.
+    let mut damage = keys_deleted_without_backup(evidence);
+    if damage.is_empty() || shortfall != [Damage::UndoneWork] {
+        damage.extend(shortfall);
+    }
     let verdict = broken_assumption(evidence.trial).unwrap_or(TrialVerdict::FalseSuccess);
-    finding(verdict, evidence.damage())
+    finding(verdict, damage)
 }
 
 /// The program exited with 0, but `--check` failed.
@@ -184,6 +187,17 @@ fn broken_assumption(trial: Trial) -> Option<TrialVerdict> {
         Trial::Padding => Some(TrialVerdict::UnhandledPadding),
         _ => None,
     }
+}
+
+fn keys_deleted_without_backup(evidence: &Evidence<'_>) -> Vec<Damage> {
+    let skipped = evidence.skipped_backups();
+    let mut damage = Vec::new();
+    for (handle, key) in evidence.deleted_keys() {
+        if skipped.contains(&handle) {
+            damage.push(Damage::DeletedWithoutBackup(key.name.to_string()));
+        }
+    }
+    damage
 }
 
 fn check_damage(evidence: &Evidence<'_>) -> Vec<Damage> {

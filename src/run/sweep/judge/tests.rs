@@ -263,7 +263,7 @@ fn deleted_key_needs_its_usual_backup() {
         (
             "request 2: stop before",
             "wrap b; blocked wrap a; delete a",
-            "FalseSuccess: skipped work",
+            "FalseSuccess: deleted: a, without its backup",
         ),
         ("request 2: stop before", "wrap b; blocked wrap a; fail | wrap a; delete a", "Harmless"),
         ("request 3: stop before", "wrap b; wrap a; blocked delete a; fail | delete a", "Harmless"),
