@@ -166,11 +166,16 @@ impl Call {
         only_reads && cryptoki::is_unavailable_attribute(code)
     }
 
-    /// Whether the call successfully found, used or created something.
+    /// Whether the call succeeded, and did more than log in or out. A command may read or write a
+    /// file without a request of its own, as for a reference PEM.
     pub fn is_progress(&self) -> bool {
-        use RequestKind::{Create, Find, Use};
-        !self.has_failed()
-            && self.requests.iter().any(|request| matches!(request.kind, Create | Find | Use))
+        !self.has_failed() && (self.has_sent_more_than_login() || self.files().next().is_some())
+    }
+
+    /// Whether the call sent a request other than a login or a logout.
+    pub fn has_sent_more_than_login(&self) -> bool {
+        use RequestKind::{Login, Logout};
+        self.requests.iter().any(|request| !matches!(request.kind, Login | Logout))
     }
 
     /// Whether a report lists the call.

@@ -1,12 +1,16 @@
 //! What `kmu run` and `kmu sweep` say about a program that fails without a fault.
 
-use crate::{CREDENTIALS, kmu, on_script, pkcs11, scratch_with};
+use crate::{CREDENTIALS, SETUP, kmu, on_script, pkcs11, scratch_with};
 
 /// A phrase from each kind of advice.
 const ADVICE: [&str; 6] = [
     "the credentials", "--setup FILE", "--factory", "--copy PATH", "kmu install as root",
     "standard input",
 ];
+
+/// A command that sends no request but its login.
+const REFERENCE_PEM: &str = "cloudhsm-cli key generate-file --encoding reference-pem --path key \
+    --filter key-reference=0x7";
 
 fn advice_in(errors: &str) -> String {
     let given: Vec<_> = ADVICE.into_iter().filter(|advice| errors.contains(advice)).collect();
@@ -138,6 +142,45 @@ fn creation_that_the_library_refuses_is_a_warning_but_not_in_the_report() {
 
 #[test]
 fn failure_that_the_program_got_past_gets_no_advice() {
-    let scratch = scratch_with("hsm deleteKey -k 99; must findKey; cat missing");
-    assert_eq!(advice_in(&on_script(&scratch, "sweep", &[]).stderr()), "--copy PATH");
+    for failure in ["hsm deleteKey -k 99", "hsm sign -f keys.txt -k 7 -m 17 -out signature"] {
+        for step in ["must findKey", "must deleteKey -k 8", "must getKeyInfo -k 8", REFERENCE_PEM] {
+            let scratch = scratch_with(&format!("{CREDENTIALS}; {failure}; {step}; cat missing"));
+            let errors = on_script(&scratch, "sweep", &[]).stderr();
+            assert_eq!(advice_in(&errors), "--copy PATH", "{step}: {errors}");
+        }
+    }
+}
+
+#[test]
+fn writing_a_reference_pem_is_more_than_logging_in() {
+    let swept = on_script(&scratch_with(&format!("{CREDENTIALS}; {REFERENCE_PEM}")), "sweep", &[]);
+    assert_eq!((swept.status(), swept.stderr().as_str()), (0, ""));
+}
+
+#[test]
+fn sweep_suggests_copying_an_input_or_a_directory_but_never_an_output() {
+    let export = "cloudhsm-cli key generate-file --encoding pem --filter attr.label=v1";
+    for (body, expected) in [
+        ("hsm wrapKey -k 9 -w 8 -m 4 -out old", None),
+        ("hsm exportPubKey -out old", Some("PATH.")),
+        ("hsm exportPubKey -k 6 -out out/old", Some("./out")),
+        ("hsm sign -out old -f input -k 7 -m 17", Some("./input")),
+        ("key_mgmt_util scriptfile input", Some("./input")),
+        ("hsm importPrivateKey -l new -w 4 -f input", Some("./input")),
+        ("hsm wrapKey -k 7 -w 8 -m 10 -aad input -out new", Some("PATH.")),
+        (&format!("{export} --path old"), Some("PATH.")),
+        (&format!("{export} attr.class=public-key --path out/old"), Some("./out")),
+        (
+            "cloudhsm-cli key import pem --path input --label new --key-type-class ec-public",
+            Some("./input"),
+        ),
+    ] {
+        let scratch = scratch_with(&format!("{CREDENTIALS}; {body}; false"));
+        scratch.write("keys.txt", format!("{SETUP}genSymKey -t 31 -s 16 -l fixed -nex\n"));
+        scratch.shell("mkdir out; echo text | tee input old out/old");
+
+        let errors = on_script(&scratch, "sweep", &[]).stderr();
+        let suggested = errors.split_once("--copy ").map(|(_, path)| path.trim());
+        assert_eq!(suggested, expected, "{errors}");
+    }
 }

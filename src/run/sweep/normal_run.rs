@@ -1,6 +1,6 @@
 //! Checks that a program's normal runs, which have no fault of the sweep, can serve as its standard.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::observation::Observation;
 use super::options::SweepOptions;
@@ -11,7 +11,9 @@ use crate::run::snapshot::LOCKED;
 use crate::run::testbed::Testbed;
 use crate::run::{Error, explanation, untriggered};
 use crate::shell::quoting::quoted;
-use kmu_cluster_setup::run::journal::{Argument, RequestKind};
+use crate::tools::cloudhsm_mgmt_util;
+use kmu_cluster_setup::own;
+use kmu_cluster_setup::run::journal::Argument;
 
 /// The most requests that a program may make. Each costs several runs of it.
 const MAX_REQUESTS: usize = 1000;
@@ -19,7 +21,20 @@ const MAX_REQUESTS: usize = 1000;
 const EMPTY_INPUT: &str = "Its standard input was empty, and it had no terminal. To give each run \
     the same input, use:\n  kmu sweep --copy FILE -- sh -c 'PROGRAM < FILE'";
 
-const COPY: &str = "It runs in a new directory, so add any files that it needs with --copy PATH";
+const COPY: &str =
+    "The program runs in a new directory, so add any files that it needs with --copy PATH";
+
+/// The commands in which a flag other than `-out` can name an output file.
+const WRITERS: [&str; 8] = [
+    "getCert",
+    "getToken",
+    "wrapKey",
+    "key generate-file",
+    "key wrap",
+    "login",
+    "quorum token-sign generate",
+    "user change-mfa",
+];
 
 /// Fails unless the run succeeded and made requests. `directory` is its working directory.
 pub fn check(
@@ -123,9 +138,7 @@ fn first_failure(run: &Observation) -> Option<String> {
 
 /// Whether the program at most logged in and out, as a tool does when it has no input.
 fn has_only_logged_in(run: &Observation) -> bool {
-    let mut requests = run.calls.list.iter().flat_map(|call| &call.requests);
-    run.calls.failures.is_empty()
-        && requests.all(|request| matches!(request.kind, RequestKind::Login | RequestKind::Logout))
+    run.calls.failures.is_empty() && !run.calls.list.iter().any(Call::is_progress)
 }
 
 /// What to try for a program that doesn't work in a sweep.
@@ -138,11 +151,11 @@ fn advice(
     if let Some(advice) = explanation::cluster_advice(&run.calls, &testbed.before) {
         return vec![advice];
     }
-    if let Some(call) = run.calls.failures.last()
-        && let Some(path) = uncopied_path(call, directory)
+    if run.calls.ends_with_failure
+        && let Some(call) = run.calls.failures.last()
+        && let Some(advice) = copy_advice(call, directory)
     {
-        let path = quoted(&path.to_string_lossy());
-        return vec![format!("The program runs in a new directory, so add --copy {path}")];
+        return vec![advice];
     }
 
     possible_fixes(run, options, testbed)
@@ -174,19 +187,36 @@ fn possible_fixes(run: &Observation, options: &SweepOptions, testbed: &Testbed) 
     advice
 }
 
-/// A file of this call, or a directory above it, that the current directory has but the run's
+/// What to copy if a failed call names a path that the current directory has, but the run's
 /// `directory` lacks.
-fn uncopied_path(call: &Call, directory: &Path) -> Option<PathBuf> {
-    for argument in &call.arguments {
-        let Argument::File(_, file) = argument else { continue };
-        let Ok(relative) = Path::new(file).strip_prefix(directory) else { continue };
-        for path in relative.ancestors() {
-            if path.exists() && !directory.join(path).exists() {
-                return Some(Path::new(".").join(path));
-            }
+fn copy_advice(call: &Call, directory: &Path) -> Option<String> {
+    let is_uncopied = |path: &Path| path.exists() && !directory.join(path).exists();
+    let mut general_advice = None;
+    for pair in call.arguments.windows(2) {
+        let [previous, Argument::File(_, file)] = pair else { continue };
+        let Ok(file) = Path::new(file).strip_prefix(directory) else { continue };
+
+        // An output needs only its directory.
+        let needed = if precedes_input(call, previous) { file } else { own::directory(file) };
+        if let Some(path) = needed.ancestors().find(|path| is_uncopied(path)) {
+            let path = quoted(&Path::new(".").join(path).to_string_lossy());
+            return Some(format!("The program runs in a new directory, so add --copy {path}"));
+        }
+        if is_uncopied(file) && !call.has_sent_more_than_login() {
+            general_advice = Some(format!("{COPY}."));
         }
     }
-    None
+    general_advice
+}
+
+/// Whether the file that follows this word of the call is certainly an input.
+fn precedes_input(call: &Call, word: &Argument) -> bool {
+    // This tool has no flags to tell its inputs from its outputs.
+    if call.client == cloudhsm_mgmt_util::NAME {
+        return false;
+    }
+    let is_output_flag = matches!(word, Argument::Text(flag) if flag == "-out");
+    !is_output_flag && !WRITERS.iter().any(|name| call.name.starts_with(name))
 }
 
 fn quote(output: &[String]) -> String {
