@@ -89,7 +89,23 @@ fn session_covers_every_flag_that_takes_a_file() {
 
 #[test]
 fn script_stops_if_and_only_if_a_command_fails() {
-    let scratch = cluster();
+    check_session("aws-3");
+}
+
+#[test]
+fn classic_dialect_is_checked_in_the_same_way() {
+    check_session("aws-classic");
+}
+
+#[test]
+fn script_stops_if_an_hsm_is_down_although_the_key_is_created() {
+    let scratch = cluster("aws-3");
+    assert_stops(&scratch, "genECCKeyPair -i 2 -l root", "node 1 down");
+    assert!(scratch.run(&["cluster", "keys"], "").succeeded().contains("root"));
+}
+
+fn check_session(profile: &str) {
+    let scratch = cluster(profile);
     for line in SESSION.lines() {
         let (name, _) = line.split_once(' ').unwrap();
         if name == "approveToken" {
@@ -133,10 +149,11 @@ fn function_in(file: &str) -> String {
     format!("hsm() {{{body}\n}}\n")
 }
 
-fn cluster() -> Scratch {
+fn cluster(profile: &str) -> Scratch {
     let scratch = Scratch::new();
     scratch.create_private_dir("bin");
     scratch.link("bin/key_mgmt_util");
+    scratch.write("profile", profile);
     scratch.write("template", TEMPLATE);
     scratch.write("modulus", "c1".repeat(256));
 
@@ -159,6 +176,7 @@ fn run(scratch: &Scratch, line: &str, fault: &str) -> Finished {
     let script = format!("{}hsm {}", function_in(GUIDE), line.replace(['<', '>'], ""));
     let mut shell = scratch.program("sh");
     shell.args(["-euc", &script]).env("KMU_FAULTS", scratch.write("faults", fault));
+    shell.env("KMU_PROFILE", scratch.read("profile"));
     shell.env("HSM_USER", "example_user").env("HSM_PASSWORD", "example_pwd");
     Finished(shell.output().unwrap())
 }

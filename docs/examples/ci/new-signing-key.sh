@@ -8,15 +8,21 @@
 # HSM_USER and HSM_PASSWORD are the crypto user's credentials.
 set -eu
 
-# Runs a command and sets $output. key_mgmt_util exits with 0 even if the command fails, and may
-# print SUCCESS without writing its file. So require a success, and no sign of a failure.
+# Runs a key_mgmt_util command and sets $output. Exits unless the command clearly succeeded.
 hsm() {
+    # The tool must connect and log in.
     output=$(key_mgmt_util singlecmd loginHSM -u CU -s "$HSM_USER" -p "$HSM_PASSWORD" "$@") &&
-        # Skip the login's success, and the lines that repeat labels and file names.
-        result=$(printf '%s\n' "$output" | sed -E '1,/^Command:/d; /^Written to:/d
-            /^[[:blank:]]*(Exported|Wrapped|PEM|Private|Object|signature|result) .*written to/d') &&
+        # Ignore the login's success, and a heading that the classic dialect always prints.
+        result=$(printf '%s\n' "$output" | sed '1,/^Command:/d; /^[[:blank:]]*Cluster Error Status$/d') &&
+        # Ignore the lines that repeat a label or a file name, which could contain any word.
+        result=$(printf '%s\n' "$result" | sed -E -e '/^(Written to:|Attributes dumped into)/d' \
+            -e '/^[[:blank:]]*(Exported|Wrapped|PEM|Private|Object|signature|result) .*written to/d') &&
+        # The command must report a success, or give its answer.
         echo "$result" | grep -Eq 'SUCCESS|file has (key|real)|FIPS state|CU has logged' &&
-        ! echo "$result" | grep -Eiq ': 0x0*[1-9a-f]|error|failed|\[fail|couldn.t|not a valid' &&
+        # Every return code must be zero, on every HSM.
+        ! echo "$result" | grep -Eiq ': 0x0*[1-9a-f]' &&
+        # There must be no other error, such as a file that couldn't be written.
+        ! echo "$result" | grep -Eiq 'error|failed|\[fail|couldn.t|not a valid' &&
         return
     printf '%s\n' "$output" "$1 failed" >&2
     exit 1
