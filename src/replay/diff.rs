@@ -4,7 +4,7 @@ use similar::ChangeTag;
 
 use super::compare::{Hunk, has_differences, operations};
 use super::plan::Plan;
-use super::run::StepResult;
+use super::playback::StepResult;
 use super::step::ReplayStep;
 use crate::recording::Recording;
 use crate::tools::passwords::TranscriptMask;

@@ -18,6 +18,8 @@ mod input;
 mod match_mode;
 mod mgmt_input;
 mod plan;
+mod playback;
+mod player;
 mod prepared_keys;
 mod report;
 mod roles;
@@ -254,7 +256,7 @@ fn replay_one(
 /// Adds the warnings about a run's options and faults to `report`.
 fn add_playback_warnings(
     report: &mut ReplayReport,
-    playback: &run::Playback,
+    playback: &playback::Playback,
     session: &SessionOptions,
 ) {
     report.warnings.extend(playback.warnings.iter().map(Diagnostic::without_line));

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use crate::replay::Diagnostic;
 use crate::replay::compare::has_differences;
 use crate::replay::plan::Plan;
-use crate::replay::run::{HandleArgument, Playback, StepResult};
+use crate::replay::playback::{HandleArgument, Playback, StepResult};
 use crate::replay::step::{ReplayStep, StepAction};
 use crate::replay::tokenize::created_handles;
 use crate::session_options::SessionOptions;

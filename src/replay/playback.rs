@@ -1,0 +1,91 @@
+//! The results of running a recording: what each step printed, and how that differs.
+
+use super::compare::{Hunk, has_differences};
+use super::faults::UntriggeredFaults;
+use super::plan::Plan;
+use super::prepared_keys::Guesses;
+use super::step::ReplayStep;
+use crate::shell::tool::LineOutcome;
+use crate::tools::passwords::TranscriptMask;
+use kmu_hsm::settings::InitialUser;
+
+pub struct Playback {
+    pub steps: Vec<StepResult>,
+    pub users: Vec<InitialUser>,
+    /// Warnings about the command-line options that had no effect.
+    pub warnings: Vec<String>,
+    pub faults: UntriggeredFaults,
+    pub guesses: Guesses,
+}
+
+#[derive(Default)]
+pub struct StepResult {
+    /// The prompt and command line to display. Key handles are the ones used in this run, while
+    /// passwords appear as they do in the recording.
+    pub heading: String,
+    pub printed: Vec<String>,
+    /// The command's outcome; `None` for the step that covers the output before the first prompt.
+    pub outcome: Option<LineOutcome>,
+    pub handles: Vec<HandleArgument>,
+    /// The diff, with 0-based indexes into the recording's lines.
+    pub hunks: Vec<Hunk>,
+    /// The answers that the recording has for the command's questions, one per line.
+    pub answers: String,
+    /// Why a recording may not contain this output; `None` also if the output matched.
+    pub unrecordable: Option<&'static str>,
+}
+
+/// A key handle in a command's arguments.
+pub struct HandleArgument {
+    pub recorded: String,
+    /// The handle that was sent in this run.
+    pub actual: String,
+}
+
+impl Playback {
+    /// Pairs each step of `plan` with its result in this run.
+    pub fn results<'a>(
+        &'a self,
+        plan: &'a Plan,
+    ) -> impl Iterator<Item = (&'a ReplayStep, &'a StepResult)> {
+        plan.steps.iter().zip(&self.steps)
+    }
+
+    /// Formats a transcript of this run, including the recording's comments, with passwords masked.
+    pub fn transcript(&self, plan: &Plan) -> String {
+        let mut text = String::new();
+        // The comments that follow a step usually introduce the next command, so hold them back
+        // until after the blank line that precedes that command's prompt.
+        let mut pending_comments = String::new();
+        for (step, result) in self.results(plan) {
+            let starts_with_blank_line = result.heading.starts_with('\n');
+            if starts_with_blank_line && !text.is_empty() {
+                text.push('\n');
+            }
+            text += &pending_comments;
+            text += result.heading.trim_start_matches('\n');
+            text.extend(result.printed.iter().map(|line| format!("{line}\n")));
+            pending_comments = step.comments.iter().map(|line| format!("{line}\n")).collect();
+        }
+        text += &pending_comments;
+
+        let mut mask = TranscriptMask::default();
+        text.split_terminator('\n').map(|line| mask.apply(line) + "\n").collect()
+    }
+
+    /// The index of the first mismatched step, or the number of steps if all of them match.
+    pub fn first_difference(&self) -> usize {
+        self.steps.iter().take_while(|step| !has_differences(&step.hunks)).count()
+    }
+
+    pub fn next_guesses(&self, plan: &Plan) -> Option<Guesses> {
+        self.guesses.clone().after_difference(plan.steps.get(self.first_difference())?.line)
+    }
+}
+
+impl StepResult {
+    pub fn new(heading: String, printed: &str, outcome: Option<LineOutcome>) -> Self {
+        let printed = printed.lines().map(|line| line.trim_end_matches('\r').to_owned()).collect();
+        Self { heading, printed, outcome, ..Self::default() }
+    }
+}
