@@ -114,7 +114,13 @@ pub fn command_input(
     let translated = translate_values(&parsed, roles);
     let password = parsed.password(step, users);
     let prompted = prompted_passwords(step, &password);
-    let unmasked = mask_index(&parsed).map(|index| (index, password));
+
+    let mut unmasked = None;
+    for (index, flag) in parsed.values() {
+        if flag.declaration().secret && parsed.words[index].as_str() == MASK {
+            unmasked = Some((index, password.clone()));
+        }
+    }
     CommandInput::new(line, &parsed.words, &translated, unmasked, prompted)
 }
 
@@ -135,12 +141,6 @@ fn translate_values(parsed: &Parsed, roles: &mut RoleMap) -> Vec<Word> {
         }
     }
     translated
-}
-
-/// The index of the last word that is a masked password.
-fn mask_index(parsed: &Parsed) -> Option<usize> {
-    let passwords = parsed.values().filter(|(_, flag)| flag.declaration().secret);
-    passwords.map(|(index, _)| index).filter(|index| parsed.words[*index].as_str() == MASK).max()
 }
 
 /// Translates the argument of `-kcv` to this run's check value, if that is a different one.

@@ -29,7 +29,7 @@ pub fn read(file: &Path) -> Result<String, Error> {
 pub fn diff(expected: &str, actual: &str) -> String {
     let renumbered = with_expected_numbers(expected, actual);
     let shown = if renumbered == expected { actual } else { &renumbered };
-    diff_texts(expected, shown, false)
+    diff_texts(expected, shown)
 }
 
 /// Returns `actual`, with the request numbers of `expected` in each line that is otherwise the same.

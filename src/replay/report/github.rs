@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use super::{ReplayReport, ReplayStatus, text};
+use super::text::{self, Colors};
+use super::{ReplayReport, ReplayStatus};
 use crate::replay::Diagnostic;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
@@ -19,7 +20,7 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
     }
     if let ReplayStatus::Different(differences) = &report.status {
         for difference in differences {
-            let message = format!("The output differs:\n{}", text::diff(difference, text::PLAIN));
+            let message = format!("The output differs:\n{}", text::diff(difference, Colors::Off));
             lines.push(annotation("error", &file, difference.line, message.trim_end()));
         }
     }

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use super::{ReplayReport, ReplayStatus, text};
+use super::text::{self, Colors};
+use super::{ReplayReport, ReplayStatus};
 use crate::replay::Diagnostic;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
@@ -63,7 +64,7 @@ impl TestCase {
             ReplayStatus::Different(differences) => Self {
                 status: Some(TestStatus::Failure),
                 message: text::count(differences),
-                details: text::details(report, differences, text::PLAIN),
+                details: text::details(report, differences, Colors::Off),
                 ..Self::default()
             },
             // With `--deny-warnings`, a warning is a failure.

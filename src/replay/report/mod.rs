@@ -18,12 +18,13 @@ use crate::shell::output::color;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::{report_error, without_passwords};
 use crate::shell::output::workflow_commands;
+use text::Colors;
 
 /// The format of the results on standard output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ReportStyle {
     is_json: bool,
-    is_colored: bool,
+    colors: Colors,
     /// Whether failures and warnings are also printed as annotations for GitHub Actions.
     is_annotated: bool,
 }
@@ -31,8 +32,8 @@ pub struct ReportStyle {
 impl ReportStyle {
     /// Detects color support and GitHub Actions from standard output and the environment.
     pub fn from_process(is_json: bool) -> Self {
-        let is_colored = color::is_wanted();
-        Self { is_json, is_colored, is_annotated: workflow_commands::is_github_actions() }
+        let colors = if color::is_wanted() { Colors::On } else { Colors::Off };
+        Self { is_json, colors, is_annotated: workflow_commands::is_github_actions() }
     }
 }
 
@@ -143,7 +144,7 @@ impl<'a> Reporter<'a> {
         } else if style.is_json {
             json::object(&report)
         } else {
-            text::report(&report, style.is_colored)
+            text::report(&report, style.colors)
         };
         self.print(&printed)?;
 

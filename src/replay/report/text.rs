@@ -17,35 +17,39 @@ use crate::shell::quoting::quoted;
 /// The number of lines shown around a difference.
 const CONTEXT: usize = 3;
 
-/// The `is_colored` argument for text that never goes to a terminal.
-pub const PLAIN: bool = false;
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Colors {
+    #[default]
+    Off,
+    On,
+}
 
 /// Formats the lines in which two texts differ, with context and the line numbers of `expected`.
-pub fn diff_texts(expected: &str, actual: &str, is_colored: bool) -> String {
+pub fn diff_texts(expected: &str, actual: &str) -> String {
     let expected: Vec<_> = expected.split_terminator('\n').collect();
     let actual: Vec<_> = actual.split_terminator('\n').collect();
-    diff(&Difference::default().with_changes(&expected, &actual), is_colored)
+    diff(&Difference::default().with_changes(&expected, &actual), Colors::Off)
 }
 
 /// Formats one recording's transcript (with `--verbose`), differences and status line.
-pub fn report(report: &ReplayReport, is_colored: bool) -> String {
+pub fn report(report: &ReplayReport, colors: Colors) -> String {
     let mut text: String = report.session.lines().map(|line| printable(line) + "\n").collect();
     if !text.is_empty() {
         text.push('\n');
     }
 
     match &report.status {
-        ReplayStatus::Different(differences) => text += &details(report, differences, is_colored),
+        ReplayStatus::Different(differences) => text += &details(report, differences, colors),
         ReplayStatus::Rewritten(changes) if !report.is_denied() => {
-            text += &details(report, changes, is_colored)
+            text += &details(report, changes, colors)
         }
         _ => {}
     }
-    text + &status_line(report, is_colored)
+    text + &status_line(report, colors)
 }
 
 /// Formats a line such as `ok    FILE`.
-fn status_line(report: &ReplayReport, is_colored: bool) -> String {
+fn status_line(report: &ReplayReport, colors: Colors) -> String {
     let name = escape_controls(&report.name());
     let warnings = match report.warnings.len() {
         1 => String::from("1 warning"),
@@ -65,18 +69,18 @@ fn status_line(report: &ReplayReport, is_colored: bool) -> String {
             (YELLOW, format!("new   {name}: {}", count(differences)))
         }
     };
-    colored_line(&text, color, is_colored)
+    colored_line(&text, color, colors)
 }
 
 /// Formats a recording's diffs, followed by any hints.
-pub fn details(report: &ReplayReport, differences: &[Difference], is_colored: bool) -> String {
+pub fn details(report: &ReplayReport, differences: &[Difference], colors: Colors) -> String {
     let mut text = String::new();
     for difference in differences {
         let Difference { line: number, title, .. } = difference;
         let heading =
             format!("--- {}, line {number}: {}", escape_controls(&report.name()), printable(title));
-        text += &colored_line(&heading, BOLD, is_colored);
-        text += &diff(difference, is_colored);
+        text += &colored_line(&heading, BOLD, colors);
+        text += &diff(difference, colors);
     }
 
     for hint in &report.hints {
@@ -95,7 +99,7 @@ pub fn count(differences: &[Difference]) -> String {
 }
 
 /// Formats the changed rows with their context and line numbers.
-pub fn diff(difference: &Difference, is_colored: bool) -> String {
+pub fn diff(difference: &Difference, colors: Colors) -> String {
     let respaced = respaced_rows(difference);
     let mut text = String::new();
     let mut number = difference.offset;
@@ -121,17 +125,17 @@ pub fn diff(difference: &Difference, is_colored: bool) -> String {
         } else {
             printable(row)
         };
-        text += &diff_line(change, number, &row, is_colored);
+        text += &diff_line(change, number, &row, colors);
     }
     text
 }
 
 /// Formats one row of a diff. An inserted row is shown without the line `number`.
-fn diff_line(change: ChangeTag, number: usize, row: &str, is_colored: bool) -> String {
+fn diff_line(change: ChangeTag, number: usize, row: &str, colors: Colors) -> String {
     match change {
         ChangeTag::Equal => format!("{number:>6}   {row}\n"),
-        ChangeTag::Delete => colored_line(&format!("{number:>6} - {row}"), RED, is_colored),
-        ChangeTag::Insert => colored_line(&format!("       + {row}"), GREEN, is_colored),
+        ChangeTag::Delete => colored_line(&format!("{number:>6} - {row}"), RED, colors),
+        ChangeTag::Insert => colored_line(&format!("       + {row}"), GREEN, colors),
     }
 }
 
@@ -248,9 +252,12 @@ fn argument(path: &Path) -> String {
     format!("{}{path}", if path.starts_with('-') { "./" } else { "" })
 }
 
-/// Appends a newline to `text`, and colors it if `is_colored`.
-fn colored_line(text: &str, color: &str, is_colored: bool) -> String {
-    if is_colored { format!("{color}{text}{RESET}\n") } else { format!("{text}\n") }
+/// Appends a newline to `text`, and colors it unless `colors` is off.
+fn colored_line(text: &str, color: &str, colors: Colors) -> String {
+    match colors {
+        Colors::On => format!("{color}{text}{RESET}\n"),
+        Colors::Off => format!("{text}\n"),
+    }
 }
 
 /// Escapes control characters other than tabs.
