@@ -23,7 +23,8 @@ impl ConfinedShell {
     pub fn key_mgmt_util(setup: &Setup, memory: &MemoryIo) -> Result<Self, Diagnostic> {
         let session =
             setup.opened.cluster.session().map_err(|error| cluster_start_error(&error))?;
-        let tool = KeyMgmtUtil::new(session, setup.output);
+        let tool = KeyMgmtUtil::new(session, setup.output)
+            .with_node_count(setup.opened.cluster.nodes().len());
         Ok(Self {
             shell: Shell::in_memory(tool, Self::options(), memory),
             // `key_mgmt_util` never prompts for a file name.

@@ -2,9 +2,10 @@
 
 use similar::ChangeTag;
 
-use super::compare::{Hunk, has_differences, operations};
+use super::compare::{Hunk, compare_step, has_differences, operations};
 use super::plan::Plan;
 use super::playback::StepResult;
+use super::roles::RoleMap;
 use super::step::ReplayStep;
 use crate::recording::Recording;
 use crate::tools::passwords::TranscriptMask;
@@ -21,6 +22,10 @@ pub struct Difference {
     pub offset: usize,
     /// Whether each row is kept, removed or added.
     pub changes: Vec<ChangeTag>,
+    /// Why the command fails, if it didn't fail this way in the recording.
+    pub explanations: Vec<String>,
+    /// The same diff with one row in place of the failed command's usage text.
+    folded: Option<Box<Self>>,
     /// The rows, one per line. A string for each would take many times the recording's size.
     text: String,
     /// Hides the passwords in the rows, if they are from a transcript.
@@ -51,6 +56,27 @@ impl Difference {
             mask: Some(mask),
             ..Self::default()
         }
+    }
+
+    fn with_hunks(mut self, step: &ReplayStep, hunks: &[Hunk], recording: &Recording) -> Self {
+        for row in rows(step, hunks) {
+            match row {
+                Row::Kept(at) => self.push(ChangeTag::Equal, &recording.lines()[at]),
+                Row::Missing(at) => self.push(ChangeTag::Delete, &recording.lines()[at]),
+                Row::Added(line) => self.push(ChangeTag::Insert, line),
+            }
+        }
+        self
+    }
+
+    /// The diff to show to people, in which any usage text is folded.
+    pub fn folded(&self) -> &Self {
+        self.folded.as_deref().unwrap_or(self)
+    }
+
+    /// Makes [`Difference::folded`] return the whole diff.
+    pub fn unfold(&mut self) {
+        self.folded = None;
     }
 
     pub fn rows(&self) -> impl Iterator<Item = (ChangeTag, &str)> {
@@ -91,17 +117,31 @@ pub fn differences(recording: &Recording, plan: &Plan, results: &[StepResult]) -
         if !has_differences(&result.hunks) {
             continue;
         }
-        let mut difference = Difference::for_step(step, recording);
-        for row in rows(step, &result.hunks) {
-            match row {
-                Row::Kept(at) => difference.push(ChangeTag::Equal, &recording.lines()[at]),
-                Row::Missing(at) => difference.push(ChangeTag::Delete, &recording.lines()[at]),
-                Row::Added(line) => difference.push(ChangeTag::Insert, line),
-            }
+
+        let mut difference =
+            Difference::for_step(step, recording).with_hunks(step, &result.hunks, recording);
+        if result.is_new_failure(step, plan) {
+            difference.explanations.clone_from(&result.explanation.reasons);
+            difference.folded = folded(step, result, recording).map(Box::new);
         }
         differences.push(difference);
     }
     differences
+}
+
+/// Returns the diff that a step would have if its usage text were one line.
+fn folded(step: &ReplayStep, result: &StepResult, recording: &Recording) -> Option<Difference> {
+    let count = result.explanation.usage_lines;
+    let (errors, usage) = result.printed.split_at(result.printed.len().checked_sub(count)?);
+    // Usage text that the recording has too isn't part of the diff.
+    if usage.iter().all(|line| line.is_empty() || step.expects(line.trim())) {
+        return None;
+    }
+
+    let mut printed = errors.to_vec();
+    printed.push(format!("[{count} lines of usage text]"));
+    let hunks = compare_step(step, &printed, &step.modes, &mut RoleMap::default());
+    Some(Difference::for_step(step, recording).with_hunks(step, &hunks, recording))
 }
 
 /// Returns the diff of each step that differs between two versions of a recording with the same
@@ -111,14 +151,21 @@ pub fn edits(
     old_plan: &Plan,
     new: &Recording,
     new_plan: &Plan,
+    results: &[StepResult],
 ) -> Vec<Difference> {
     let mut differences = Vec::new();
-    for (old_step, new_step) in old_plan.steps.iter().zip(&new_plan.steps) {
+    for ((old_step, new_step), result) in old_plan.steps.iter().zip(&new_plan.steps).zip(results) {
         let before = lines_of(old_step, old);
         let after = lines_of(new_step, new);
-        if before != after {
-            differences.push(Difference::for_step(old_step, old).with_changes(&before, &after));
+        if before == after {
+            continue;
         }
+
+        let mut difference = Difference::for_step(old_step, old).with_changes(&before, &after);
+        if result.is_new_failure(old_step, old_plan) {
+            difference.explanations.clone_from(&result.explanation.reasons);
+        }
+        differences.push(difference);
     }
     differences
 }

@@ -231,9 +231,14 @@ fn replay_one(
         report.session = playback.transcript(&plan);
     }
 
-    let differences = diff::differences(&recording, &plan, &playback.steps);
+    let mut differences = diff::differences(&recording, &plan, &playback.steps);
     if differences.is_empty() {
         return Ok(ReplayStatus::Same);
+    }
+    if options.verbose || options.bless {
+        for difference in &mut differences {
+            difference.unfold();
+        }
     }
     if options.bless {
         let blessed = bless::bless(&recording, &plan, &playback, &context)?;

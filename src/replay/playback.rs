@@ -5,7 +5,9 @@ use super::faults::UntriggeredFaults;
 use super::plan::Plan;
 use super::prepared_keys::Guesses;
 use super::step::ReplayStep;
+use crate::shell::Explanation;
 use crate::shell::tool::LineOutcome;
+use crate::tools::key_mgmt_util::output::varying::reports;
 use crate::tools::passwords::TranscriptMask;
 use kmu_hsm::settings::InitialUser;
 
@@ -26,6 +28,7 @@ pub struct StepResult {
     pub printed: Vec<String>,
     /// The command's outcome; `None` for the step that covers the output before the first prompt.
     pub outcome: Option<LineOutcome>,
+    pub explanation: Explanation,
     pub handles: Vec<HandleArgument>,
     /// The diff, with 0-based indexes into the recording's lines.
     pub hunks: Vec<Hunk>,
@@ -87,5 +90,23 @@ impl StepResult {
     pub fn new(heading: String, printed: &str, outcome: Option<LineOutcome>) -> Self {
         let printed = printed.lines().map(|line| line.trim_end_matches('\r').to_owned()).collect();
         Self { heading, printed, outcome, ..Self::default() }
+    }
+
+    /// Whether a step failed in this run with an error that its recorded output doesn't contain.
+    pub fn is_new_failure(&self, step: &ReplayStep, plan: &Plan) -> bool {
+        let mut printed =
+            self.printed.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
+        match self.outcome {
+            Some(LineOutcome::Ran(code)) if !code.is_success() => {
+                !step.expected.iter().any(|(_, line)| reports(line, code))
+            }
+            // `key_mgmt_util` prints the error on the first line, followed by the command's help.
+            Some(LineOutcome::Refused) if plan.mgmt_util.is_none() => {
+                printed.next().is_none_or(|error| !step.expects(error))
+            }
+            // For other failures, any line may be the error.
+            Some(outcome) if !outcome.is_success() => printed.any(|line| !step.expects(line)),
+            _ => false,
+        }
     }
 }

@@ -1,6 +1,10 @@
 //! Tracks the input line that the shell is running, so that error messages can report its line
 //! number, its command, and why it failed.
 
+use std::cell::RefCell;
+
+use super::input::secrets::Secrecy;
+use super::input::words::Word;
 use super::outcome::LineOutcome;
 
 #[derive(Default)]
@@ -15,6 +19,31 @@ pub struct CurrentLine {
     /// A message about a requirement that the command missed even though it succeeded, such as
     /// "-min_srv 2 wasn't met: the key is on 1 HSM(s)".
     pub unmet: Option<String>,
+    /// Collected only if warnings aren't printed, as in a replay.
+    pub explanation: RefCell<Explanation>,
+}
+
+/// What a replay needs to say why a command failed.
+#[derive(Clone, Default)]
+pub struct Explanation {
+    /// The hints that a pipe would have shown on standard error.
+    pub reasons: Vec<String>,
+    /// How many lines at the end of the output are usage text.
+    pub usage_lines: usize,
+}
+
+impl Explanation {
+    /// Drops the reasons that may quote a password from the command's `words`.
+    pub(super) fn withhold_secrets(&mut self, words: &[Word], secrecy: &[Secrecy]) {
+        for (word, secrecy) in words.iter().zip(secrecy) {
+            match secrecy {
+                Secrecy::Plain => {}
+                Secrecy::Secret => self.reasons.retain(|reason| !reason.contains(word.as_str())),
+                // A hint may quote an unexpected word in part, or with escapes.
+                Secrecy::Suspect => self.reasons.clear(),
+            }
+        }
+    }
 }
 
 impl CurrentLine {

@@ -35,6 +35,7 @@ pub mod tool;
 use std::io::{self, BufRead, Write};
 use std::path::Path;
 
+pub use current_line::Explanation;
 pub use output::hint::Hint;
 pub use output::messages::warn;
 pub use output::standard_output::StandardOutput;
@@ -201,6 +202,11 @@ impl Shell {
         self.tool.own_keys()
     }
 
+    /// Why the last line failed. This is empty unless warnings are off, as in a replay.
+    pub fn explanation(&self) -> Explanation {
+        self.console.line.explanation.borrow().clone()
+    }
+
     /// Prints the prompt and reads one line.
     pub fn read_line(&mut self) -> io::Result<Line> {
         self.console.begin_line(self.console.next_line_number());
@@ -360,6 +366,15 @@ impl Shell {
         {
             self.console.warn(hint);
         }
+
+        let explanation = self.console.line.explanation.get_mut();
+        if !explanation.reasons.is_empty() {
+            // Every server may have failed for the same reason.
+            explanation.reasons.dedup();
+            // The hint for an unknown command never quotes its arguments.
+            explanation.withhold_secrets(words, &self.tool.secrecy(words).unwrap_or_default());
+        }
+
         self.console.record_end(outcome)?;
         self.console.interrupts().end_wait();
         self.console.take_write_error()?;

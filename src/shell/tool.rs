@@ -252,6 +252,9 @@ pub trait Console {
     /// message when it reports the failed command.
     fn note_error(&mut self, _error: &str) {}
 
+    /// Records that the command's output ends with this usage text, which a replay folds.
+    fn note_usage(&mut self, _usage: &str) {}
+
     /// Records that the command missed a requirement such as `-min_srv`. The real tool still
     /// reports success in this case, so only `--strict` treats it as a failure.
     fn note_unmet(&mut self, _requirement: &str) {}

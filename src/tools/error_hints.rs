@@ -6,16 +6,20 @@ use kmu_hsm::names::KEY_ENCRYPTION_KEY;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Reason, Status};
 
+const LOCKED: &str = "the account is locked";
+
 /// Explains why a request was refused, and what to do about it.
 pub fn explanation(status: &Status) -> Option<Hint> {
     Some(match status.reason() {
         Some(Reason::AccountLocked(_)) if !suggestion::has_stored_cluster() => {
-            "the account is locked; the cluster is in memory, so restart kmu for a new one".into()
+            Hint::from(format!("{LOCKED}; the cluster is in memory, so restart kmu for a new one"))
+                .with_cause(LOCKED)
         }
         Some(Reason::AccountLocked(user)) => Hint::with_command(
-            "the account is locked; to unlock it",
+            format!("{LOCKED}; to unlock it"),
             format!("{} {}", suggestion::kmu(), suggestion::unlock_arguments(&user)),
-        ),
+        )
+        .with_cause(LOCKED),
         Some(Reason::SecondFactor) => {
             "this user needs a second factor: log in with cloudhsm_mgmt_util and -2fa".into()
         }
@@ -53,6 +57,7 @@ pub fn fips_mode(refusal: &str) -> Hint {
         ),
         format!("echo 'fips_mode = false' > {file}; {} --cluster {file}", suggestion::kmu()),
     )
+    .with_cause(refusal)
 }
 
 /// Formats the return code's message, followed by any explanation in parentheses.

@@ -58,7 +58,7 @@ pub fn bless(
             None => {
                 let warnings =
                     warnings::collect(plan, playback, &new_plan, &rerun, &context.session);
-                let differences = diff::edits(original, plan, &recording, &new_plan);
+                let differences = diff::edits(original, plan, &recording, &new_plan, &rerun.steps);
                 return Ok(Blessed { recording, differences, warnings });
             }
         }

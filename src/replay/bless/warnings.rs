@@ -6,12 +6,10 @@ use std::collections::HashMap;
 use crate::replay::Diagnostic;
 use crate::replay::compare::has_differences;
 use crate::replay::plan::Plan;
-use crate::replay::playback::{HandleArgument, Playback, StepResult};
-use crate::replay::step::{ReplayStep, StepAction};
+use crate::replay::playback::{HandleArgument, Playback};
+use crate::replay::step::StepAction;
 use crate::replay::tokenize::created_handles;
 use crate::session_options::SessionOptions;
-use crate::shell::tool::LineOutcome;
-use crate::tools::key_mgmt_util::output::varying::reports;
 
 /// Identifies a key across runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -38,7 +36,7 @@ pub fn collect(
     for ((step, old_result), new_result) in old_run.results(old).zip(&new_run.steps) {
         let has_changed =
             has_differences(&old_result.hunks) || old_result.outcome != new_result.outcome;
-        if has_changed && is_new_failure(step, new_result, old.mgmt_util.is_some()) {
+        if has_changed && new_result.is_new_failure(step, old) {
             let subject =
                 if matches!(step.action, StepAction::Inspect(_)) { "check" } else { "command" };
             let reason =
@@ -56,23 +54,6 @@ pub fn collect(
         ));
     }
     warnings
-}
-
-/// Whether a step failed in this run with an error that its recorded output doesn't contain.
-fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) -> bool {
-    let mut printed = result.printed.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
-    match result.outcome {
-        Some(LineOutcome::Ran(code)) if !code.is_success() => {
-            !step.expected.iter().any(|(_, line)| reports(line, code))
-        }
-        // `key_mgmt_util` prints the error on the first line, followed by the command's help.
-        Some(LineOutcome::Refused) if !is_mgmt_util => {
-            printed.next().is_none_or(|error| !step.expects(error))
-        }
-        // For other failures, any line may be the error.
-        Some(outcome) if !outcome.is_success() => printed.any(|line| !step.expects(line)),
-        _ => false,
-    }
 }
 
 /// Warns about handle arguments that refer to a different key after `--bless`. For example, `-k 7`

@@ -67,21 +67,26 @@ impl Player {
         line_number: usize,
         command: &str,
     ) -> Result<String, Diagnostic> {
+        let explanation;
         let (printed, outcome) = if let Some(command) = command.strip_prefix(MGMT_UTIL) {
             // Switch to `cloudhsm_mgmt_util` for this command, and confirm it if asked.
             self.swap_shells();
             let result = self.run(line_number, &CommandInput::unchanged(command), "y\n");
+            explanation = self.active.shell.explanation();
             self.swap_shells();
             result?
         } else {
             let typed = input::command_input(command, None, &self.users, &mut self.roles)
                 .map_err(|reason| Diagnostic::at(line_number, reason))?;
-            self.run(line_number, &typed, "")?
+            let result = self.run(line_number, &typed, "")?;
+            explanation = self.active.shell.explanation();
+            result
         };
 
         if !outcome.is_success() {
             let printed = without_key_material(&printed);
-            let reason = format!("this `# before:` command failed:\n{printed}");
+            let reasons = explanation.reasons.join("\n");
+            let reason = format!("this `# before:` command failed:\n{printed}{reasons}");
             return Err(Diagnostic::at(line_number, reason));
         }
         Ok(printed)

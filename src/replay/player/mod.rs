@@ -140,14 +140,17 @@ impl Player {
         let is_key_mgmt_util = self.mgmt_passwords.is_none();
         let can_list_keys = is_key_mgmt_util && self.output.is_extended();
 
-        let (printed, outcome) = if lists_keys && can_list_keys {
-            self.run(step.line, &CommandInput::unchanged(&typed), "")?
-        } else {
-            directory
-                .inspect(line, context.allow_shell)
-                .map_err(|error| Diagnostic::at(step.line, error))?
-        };
-        Ok(StepResult::new(format!("\n{typed}\n"), &printed, Some(outcome)))
+        let heading = format!("\n{typed}\n");
+        if lists_keys && can_list_keys {
+            let (printed, outcome) = self.run(step.line, &CommandInput::unchanged(&typed), "")?;
+            let result = StepResult::new(heading, &printed, Some(outcome));
+            return Ok(StepResult { explanation: self.active.shell.explanation(), ..result });
+        }
+
+        let (printed, outcome) = directory
+            .inspect(line, context.allow_shell)
+            .map_err(|error| Diagnostic::at(step.line, error))?;
+        Ok(StepResult::new(heading, &printed, Some(outcome)))
     }
 
     /// Runs one recorded command and captures its output.
@@ -183,7 +186,7 @@ impl Player {
             .map(|(recorded, actual)| HandleArgument { recorded, actual })
             .collect();
         let result = StepResult::new(heading, &printed, Some(outcome));
-        Ok(StepResult { handles, answers, ..result })
+        Ok(StepResult { explanation: self.active.shell.explanation(), handles, answers, ..result })
     }
 
     /// Converts a recorded command line to input for the recording's tool.

@@ -20,7 +20,8 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
     }
     if let ReplayStatus::Different(differences) = &report.status {
         for difference in differences {
-            let message = format!("The output differs:\n{}", text::diff(difference, Colors::Off));
+            let message =
+                format!("The output differs:\n{}", text::explained_diff(difference, Colors::Off));
             lines.push(annotation("error", &file, difference.line, message.trim_end()));
         }
     }

@@ -34,12 +34,16 @@ pub fn object(report: &ReplayReport) -> String {
 }
 
 fn difference(difference: &Difference) -> Value {
-    json!({
+    let mut object = json!({
         "line": difference.line,
         "input": difference.title,
         "expected": difference.missing().collect::<Value>(),
         "actual": difference.added().collect::<Value>(),
-    })
+    });
+    if !difference.explanations.is_empty() {
+        object["explanations"] = difference.explanations.as_slice().into();
+    }
+    object
 }
 
 fn diagnostic(diagnostic: &Diagnostic) -> Value {

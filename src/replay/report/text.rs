@@ -80,14 +80,28 @@ pub fn details(report: &ReplayReport, differences: &[Difference], colors: Colors
         let heading =
             format!("--- {}, line {number}: {}", escape_controls(&report.name()), printable(title));
         text += &colored_line(&heading, BOLD, colors);
-        text += &diff(difference, colors);
+        text += &explained_diff(difference, colors);
     }
 
     for hint in &report.hints {
-        let lines: Vec<_> = hint.lines().map(printable).collect();
-        text += &format!("hint  {}\n", lines.join("\n      "));
+        text += &labeled("hint", hint);
     }
     text
+}
+
+/// Formats a command's diff, followed by the reasons why the command fails.
+pub fn explained_diff(difference: &Difference, colors: Colors) -> String {
+    let mut text = diff(difference.folded(), colors);
+    for explanation in &difference.explanations {
+        text += &labeled("cause", explanation);
+    }
+    text
+}
+
+/// Formats a message, with `label` in the column of `ok` and `FAIL`.
+fn labeled(label: &str, message: &str) -> String {
+    let lines: Vec<_> = message.lines().map(printable).collect();
+    format!("{label:5} {}\n", lines.join("\n      "))
 }
 
 /// Formats a count such as "2 commands differ".
@@ -99,7 +113,7 @@ pub fn count(differences: &[Difference]) -> String {
 }
 
 /// Formats the changed rows with their context and line numbers.
-pub fn diff(difference: &Difference, colors: Colors) -> String {
+fn diff(difference: &Difference, colors: Colors) -> String {
     let respaced = respaced_rows(difference);
     let mut text = String::new();
     let mut number = difference.offset;

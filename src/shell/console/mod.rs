@@ -17,11 +17,11 @@ use super::memory_io::MemoryIo;
 use super::output::color;
 use super::output::escape::{escape_controls, escape_output};
 use super::output::hint::Hint;
-use super::output::messages::warn_of_replay;
+use super::output::messages::{warn_of_replay, without_passwords};
 use super::output::progress::LineCounter;
 use super::output::wrap::window_width;
 use super::pasted::without_prompt;
-use super::presentation::{Echo, Input, Presentation};
+use super::presentation::{Echo, Input, Presentation, Verbosity};
 use super::recorder::Recorder;
 use super::signals::interrupt::Interrupts;
 use super::standard_input::{self, WipingReader};
@@ -439,6 +439,12 @@ impl Console for ShellConsole {
     }
 
     fn advise(&self, hint: &Hint) {
+        if self.presentation.verbosity == Verbosity::Silent
+            && let Some(reason) = hint.in_replay()
+        {
+            self.line.explanation.borrow_mut().reasons.push(without_passwords(reason));
+        }
+
         match self.line.number {
             Some(number) => self.warn_without_line_number(&hint.at_line(number)),
             None => self.warn_without_line_number(hint),
@@ -448,6 +454,11 @@ impl Console for ShellConsole {
     fn note_error(&mut self, error: &str) {
         journal::note_message(&error);
         self.line.error = Some(error.trim_end().to_owned());
+    }
+
+    fn note_usage(&mut self, usage: &str) {
+        let lines = usage.trim_start_matches('\n').lines();
+        self.line.explanation.get_mut().usage_lines = lines.count();
     }
 
     fn note_unmet(&mut self, requirement: &str) {

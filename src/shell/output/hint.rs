@@ -8,28 +8,45 @@ use std::fmt;
 pub struct Hint {
     text: String,
     command: Option<String>,
+    /// What a replay shows instead, if the advice doesn't apply there.
+    cause: Option<String>,
 }
 
 impl Hint {
     pub fn with_command(text: impl Into<String>, command: impl Into<String>) -> Self {
-        Self { text: text.into(), command: Some(command.into()) }
+        Self { text: text.into(), command: Some(command.into()), cause: None }
+    }
+
+    /// Sets the text that a replay shows in place of this hint.
+    pub fn with_cause(self, cause: impl Into<String>) -> Self {
+        Self { cause: Some(cause.into()), ..self }
+    }
+
+    /// The text to show in a replay. That never includes the command, which is meant for the
+    /// user's own cluster and directory, and may contain a default password.
+    pub(crate) fn in_replay(&self) -> Option<&str> {
+        match (&self.cause, &self.command) {
+            (Some(cause), _) => Some(cause),
+            (None, Some(_)) => None,
+            (None, None) => Some(&self.text),
+        }
     }
 
     /// Prefixes the hint with a script's line number.
     pub(crate) fn at_line(&self, number: usize) -> Self {
-        Self { text: format!("line {number}: {}", self.text), command: self.command.clone() }
+        Self { text: format!("line {number}: {}", self.text), ..self.clone() }
     }
 }
 
 impl<T: Into<String>> From<T> for Hint {
     fn from(text: T) -> Self {
-        Self { text: text.into(), command: None }
+        Self { text: text.into(), command: None, cause: None }
     }
 }
 
 impl fmt::Display for Hint {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { text, command } = self;
+        let Self { text, command, .. } = self;
         match command {
             None => formatter.write_str(text),
             Some(command) if formatter.alternate() => write!(formatter, "{text}:\n  {command}"),

@@ -31,17 +31,20 @@ pub struct Hints {
 impl Hints {
     /// Builds the hint for a command that requires a login, with a command to paste if possible.
     pub fn login(&self, session: &mut Session) -> Hint {
+        let cause = "no user is logged in";
         let Some(users) = session.begin_without_fault().list_users().value else {
             // Fall back to a generic hint. The login itself will report the underlying error.
-            return Hint::from("start kmu with --login, or log in first with loginHSM");
+            return Hint::from("start kmu with --login, or log in first with loginHSM")
+                .with_cause(cause);
         };
-        match LOGIN.example(&users, &self.documented) {
+        let hint = match LOGIN.example(&users, &self.documented) {
             Some(command) => Hint::with_command("start kmu with --login, or log in first", command),
             None => Hint::with_command(
                 "log in first; to create a crypto user, use",
                 format!("{} cloudhsm_mgmt_util", suggestion::kmu()),
             ),
-        }
+        };
+        hint.with_cause(cause)
     }
 
     /// Returns warnings about values that the command accepts but that are probably unintended.
@@ -66,7 +69,7 @@ impl Hints {
             warnings.push(format!("{value} is taken as the value of {name}; is a value missing?"));
         }
         if flag.hint == ValueHint::File && value.starts_with("~/") {
-            warnings.push(format!("{name} {value}: ~ isn't expanded; use the full path"));
+            warnings.push(format!("{name} {value}: ~ isn't expanded; write the path without it"));
         }
         if flag.hint == ValueHint::OtherCryptoUser
             && let Some(user) = repeated_user(value)

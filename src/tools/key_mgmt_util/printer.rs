@@ -41,6 +41,9 @@ impl Printer {
     /// Prints a reply as text, followed by its hints.
     fn print_with_hints(&mut self, reply: &Reply, console: &mut dyn Console) {
         self.print_text(reply, console);
+        if let Some(usage) = self.output.usage_in(reply) {
+            console.note_usage(&usage);
+        }
 
         // A recording includes the file that `getAttribute` wrote.
         if let Reply::AttributesRead(attributes) = reply

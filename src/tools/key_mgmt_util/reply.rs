@@ -392,7 +392,8 @@ fn advice(code: ReturnCode) -> Option<Hint> {
             "the ID is taken, and a pair keeps its ID until both keys are deleted; choose \
              another ID, or look for the key that has it",
             "findKey -id ID",
-        ),
+        )
+        .with_cause("another key has this ID"),
         ReturnCode::INVALID_HANDLE => "there is no such key; findKey lists the handles".into(),
         ReturnCode::UNKNOWN_USER_NAME => {
             "no user of this type has this name; listUsers shows each user's name and type".into()
@@ -403,7 +404,8 @@ fn advice(code: ReturnCode) -> Option<Hint> {
             "the key lacks an attribute that this command requires, such as WRAP or SIGN; to \
              list its attributes, run",
             "getAttribute -o HANDLE -a 512 -out FILE",
-        ),
+        )
+        .with_cause("the key lacks an attribute that this command requires"),
         _ => return None,
     };
     Some(hint)

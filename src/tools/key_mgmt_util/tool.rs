@@ -45,6 +45,12 @@ impl KeyMgmtUtil {
         Self { session, output, hints: Hints::default(), finder: None }
     }
 
+    /// Sets the number of HSMs, for the hint about `-min_srv`.
+    pub fn with_node_count(mut self, nodes: usize) -> Self {
+        self.hints.nodes = nodes;
+        self
+    }
+
     pub(super) fn with_hints(self, hints: Hints) -> Self {
         Self { hints, ..self }
     }

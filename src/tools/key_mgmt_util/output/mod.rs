@@ -183,6 +183,17 @@ impl OutputFormat {
         }
     }
 
+    /// Returns the usage text that follows the error in `reply`, if there is any.
+    pub fn usage_in(&self, reply: &Reply) -> Option<String> {
+        match reply {
+            Reply::Usage(_, usage) if usage.unknown_curve => Some(lists::curves(self.vendor)),
+            _ if self.is_brief => None,
+            Reply::Usage(name, _) => Some(help::render(self.style(), commands::find(name)?)),
+            Reply::UnknownCommand(_) => Some(self.render(reply)),
+            _ => None,
+        }
+    }
+
     /// Renders kmu's own help wrapped to `width`. Returns `None` for any other reply.
     pub fn wrapped_help(&self, reply: &Reply, width: usize) -> Option<String> {
         match reply {
