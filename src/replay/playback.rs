@@ -4,6 +4,7 @@ use super::compare::{Hunk, has_differences};
 use super::faults::UntriggeredFaults;
 use super::plan::Plan;
 use super::prepared_keys::Guesses;
+use super::roles::RoleMap;
 use super::step::ReplayStep;
 use crate::shell::Explanation;
 use crate::shell::tool::LineOutcome;
@@ -17,6 +18,8 @@ pub struct Playback {
     /// Warnings about the command-line options that had no effect.
     pub warnings: Vec<String>,
     pub faults: UntriggeredFaults,
+    /// The recording's counterparts of this run's handles and other values.
+    pub roles: RoleMap,
     pub guesses: Guesses,
 }
 

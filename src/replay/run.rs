@@ -62,5 +62,12 @@ fn run_once(
 
     let faults = setup.faults.untriggered_in(&setup.opened, clock.now().saturating_sub(start_time));
     let warnings = setup.warnings;
-    Ok(Playback { steps, users: player.users, warnings, faults, guesses: player.prepared.guesses })
+    Ok(Playback {
+        steps,
+        users: player.users,
+        warnings,
+        faults,
+        roles: player.roles,
+        guesses: player.prepared.guesses,
+    })
 }

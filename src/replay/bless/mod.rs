@@ -3,6 +3,7 @@
 //! The file is left untouched unless the update changes nothing but expected output and the updated
 //! recording replays successfully.
 
+mod key_rows;
 mod warnings;
 
 use std::path::Path;
@@ -140,8 +141,13 @@ fn with_actual_output(
     plan: &Plan,
     playback: &Playback,
 ) -> Result<Recording, Diagnostic> {
+    let tables: Vec<_> = playback
+        .results(plan)
+        .map(|(step, result)| key_rows::changed_table(step, result, &playback.roles))
+        .collect();
+
     let mut lines = Vec::new();
-    for (step, result) in playback.results(plan) {
+    for ((step, result), table) in playback.results(plan).zip(&tables) {
         if let Some(reason) = result.unrecordable
             && result.hunks.iter().any(|hunk| !hunk.added().is_empty())
         {
@@ -151,12 +157,16 @@ fn with_actual_output(
         if let Some(index) = step.action_index() {
             lines.push(EditedLine::Kept(index));
         }
+        let output_start = lines.len();
         for row in diff::rows(step, &result.hunks) {
             match row {
                 Row::Kept(index) => lines.push(EditedLine::Kept(index)),
                 Row::Added(output) => lines.push(EditedLine::Output(output)),
                 Row::Missing(_) => {}
             }
+        }
+        if let Some(table) = table {
+            key_rows::replace(&mut lines[output_start..], table, recording);
         }
     }
 

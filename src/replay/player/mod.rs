@@ -40,7 +40,7 @@ pub struct Player {
     inactive: Option<ConfinedShell>,
     memory: MemoryIo,
     output: OutputFormat,
-    roles: RoleMap,
+    pub roles: RoleMap,
     pub prepared: PreparedKeys,
     /// The check values of the keys derived from a masked password, which differ from the recorded
     /// ones even with `--seed`.
