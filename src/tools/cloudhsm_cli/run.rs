@@ -43,7 +43,7 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
         report_error(&Hint::with_command(
             "record doesn't support cloudhsm-cli; for a golden test, pipe your script to this \
              command, save its output, and compare later runs with diff",
-            "kmu --ephemeral --seed 1 --login --echo cloudhsm-cli interactive",
+            "kmu --ephemeral --seed 1 --login --echo --strict cloudhsm-cli interactive",
         ));
         return Ok(Ended::NotStarted);
     }
