@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::text::{self, Colors};
+use super::text::{self, TextStyle};
 use super::{ReplayReport, ReplayStatus};
 use crate::replay::Diagnostic;
 use crate::shell::output::escape::escape_controls;
@@ -20,8 +20,10 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
     }
     if let ReplayStatus::Different(differences) = &report.status {
         for difference in differences {
-            let message =
-                format!("The output differs:\n{}", text::explained_diff(difference, Colors::Off));
+            let message = format!(
+                "The output differs:\n{}",
+                text::explained_diff(difference, TextStyle::PLAIN)
+            );
             lines.push(annotation("error", &file, difference.line, message.trim_end()));
         }
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::text::{self, Colors};
+use super::text::{self, TextStyle};
 use super::{ReplayReport, ReplayStatus};
 use crate::replay::Diagnostic;
 use crate::shell::output::escape::escape_controls;
@@ -64,7 +64,7 @@ impl TestCase {
             ReplayStatus::Different(differences) => Self {
                 status: Some(TestStatus::Failure),
                 message: text::count(differences),
-                details: text::details(report, differences, Colors::Off),
+                details: text::details(report, differences, TextStyle::PLAIN),
                 ..Self::default()
             },
             // With `--deny-warnings`, a warning is a failure.

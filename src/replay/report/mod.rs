@@ -17,14 +17,14 @@ use crate::session_options::SessionOptions;
 use crate::shell::output::color;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::{report_error, without_passwords};
-use crate::shell::output::workflow_commands;
-use text::Colors;
+use crate::shell::output::{workflow_commands, wrap};
+use text::TextStyle;
 
 /// The format of the results on standard output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ReportStyle {
     is_json: bool,
-    colors: Colors,
+    text: TextStyle,
     /// Whether failures and warnings are also printed as annotations for GitHub Actions.
     is_annotated: bool,
 }
@@ -32,8 +32,9 @@ pub struct ReportStyle {
 impl ReportStyle {
     /// Detects color support and GitHub Actions from standard output and the environment.
     pub fn from_process(is_json: bool) -> Self {
-        let colors = if color::is_wanted() { Colors::On } else { Colors::Off };
-        Self { is_json, colors, is_annotated: workflow_commands::is_github_actions() }
+        let text =
+            TextStyle { is_colored: color::is_wanted(), width: wrap::window_width(io::stdout()) };
+        Self { is_json, text, is_annotated: workflow_commands::is_github_actions() }
     }
 }
 
@@ -144,7 +145,7 @@ impl<'a> Reporter<'a> {
         } else if style.is_json {
             json::object(&report)
         } else {
-            text::report(&report, style.colors)
+            text::report(&report, style.text)
         };
         self.print(&printed)?;
 

@@ -12,44 +12,50 @@ use crate::replay::{ReplayOptions, ReplayResult};
 use crate::session_options::SessionOptions;
 use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::output::escape::escape_controls;
+use crate::shell::output::wrap;
 use crate::shell::quoting::quoted;
 
 /// The number of lines shown around a difference.
 const CONTEXT: usize = 3;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Colors {
-    #[default]
-    Off,
-    On,
+pub struct TextStyle {
+    pub is_colored: bool,
+    /// The terminal's width, at which kmu's own messages wrap.
+    pub width: Option<usize>,
+}
+
+impl TextStyle {
+    /// For text that never goes to a terminal.
+    pub const PLAIN: Self = Self { is_colored: false, width: None };
 }
 
 /// Formats the lines in which two texts differ, with context and the line numbers of `expected`.
 pub fn diff_texts(expected: &str, actual: &str) -> String {
     let expected: Vec<_> = expected.split_terminator('\n').collect();
     let actual: Vec<_> = actual.split_terminator('\n').collect();
-    diff(&Difference::default().with_changes(&expected, &actual), Colors::Off)
+    diff(&Difference::default().with_changes(&expected, &actual), TextStyle::PLAIN)
 }
 
 /// Formats one recording's transcript (with `--verbose`), differences and status line.
-pub fn report(report: &ReplayReport, colors: Colors) -> String {
+pub fn report(report: &ReplayReport, style: TextStyle) -> String {
     let mut text: String = report.session.lines().map(|line| printable(line) + "\n").collect();
     if !text.is_empty() {
         text.push('\n');
     }
 
     match &report.status {
-        ReplayStatus::Different(differences) => text += &details(report, differences, colors),
+        ReplayStatus::Different(differences) => text += &details(report, differences, style),
         ReplayStatus::Rewritten(changes) if !report.is_denied() => {
-            text += &details(report, changes, colors)
+            text += &details(report, changes, style)
         }
         _ => {}
     }
-    text + &status_line(report, colors)
+    text + &status_line(report, style)
 }
 
 /// Formats a line such as `ok    FILE`.
-fn status_line(report: &ReplayReport, colors: Colors) -> String {
+fn status_line(report: &ReplayReport, style: TextStyle) -> String {
     let name = escape_controls(&report.name());
     let warnings = match report.warnings.len() {
         1 => String::from("1 warning"),
@@ -69,39 +75,47 @@ fn status_line(report: &ReplayReport, colors: Colors) -> String {
             (YELLOW, format!("new   {name}: {}", count(differences)))
         }
     };
-    colored_line(&text, color, colors)
+    colored_line(&text, color, style)
 }
 
 /// Formats a recording's diffs, followed by any hints.
-pub fn details(report: &ReplayReport, differences: &[Difference], colors: Colors) -> String {
+pub fn details(report: &ReplayReport, differences: &[Difference], style: TextStyle) -> String {
     let mut text = String::new();
     for difference in differences {
         let Difference { line: number, title, .. } = difference;
         let heading =
             format!("--- {}, line {number}: {}", escape_controls(&report.name()), printable(title));
-        text += &colored_line(&heading, BOLD, colors);
-        text += &explained_diff(difference, colors);
+        text += &colored_line(&heading, BOLD, style);
+        text += &explained_diff(difference, style);
     }
 
     for hint in &report.hints {
-        text += &labeled("hint", hint);
+        text += &labeled("hint", hint, style);
     }
     text
 }
 
 /// Formats a command's diff, followed by the reasons why the command fails.
-pub fn explained_diff(difference: &Difference, colors: Colors) -> String {
-    let mut text = diff(difference.folded(), colors);
+pub fn explained_diff(difference: &Difference, style: TextStyle) -> String {
+    let mut text = diff(difference.folded(), style);
     for explanation in &difference.explanations {
-        text += &labeled("cause", explanation);
+        text += &labeled("cause", explanation, style);
     }
     text
 }
 
 /// Formats a message, with `label` in the column of `ok` and `FAIL`.
-fn labeled(label: &str, message: &str) -> String {
-    let lines: Vec<_> = message.lines().map(printable).collect();
-    format!("{label:5} {}\n", lines.join("\n      "))
+/// Only its first line wraps, because the others are meant to be copied.
+fn labeled(label: &str, message: &str, style: TextStyle) -> String {
+    const INDENT: usize = 6;
+
+    let mut lines = message.lines().map(printable);
+    let first_line = format!("{label:INDENT$}{}", lines.next().unwrap_or_default());
+    let mut text = wrap::fill(&first_line, style.width.unwrap_or(usize::MAX), INDENT) + "\n";
+    for line in lines {
+        text += &format!("{:INDENT$}{line}\n", "");
+    }
+    text
 }
 
 /// Formats a count such as "2 commands differ".
@@ -113,7 +127,7 @@ pub fn count(differences: &[Difference]) -> String {
 }
 
 /// Formats the changed rows with their context and line numbers.
-fn diff(difference: &Difference, colors: Colors) -> String {
+fn diff(difference: &Difference, style: TextStyle) -> String {
     let respaced = respaced_rows(difference);
     let mut text = String::new();
     let mut number = difference.offset;
@@ -139,17 +153,17 @@ fn diff(difference: &Difference, colors: Colors) -> String {
         } else {
             printable(row)
         };
-        text += &diff_line(change, number, &row, colors);
+        text += &diff_line(change, number, &row, style);
     }
     text
 }
 
 /// Formats one row of a diff. An inserted row is shown without the line `number`.
-fn diff_line(change: ChangeTag, number: usize, row: &str, colors: Colors) -> String {
+fn diff_line(change: ChangeTag, number: usize, row: &str, style: TextStyle) -> String {
     match change {
         ChangeTag::Equal => format!("{number:>6}   {row}\n"),
-        ChangeTag::Delete => colored_line(&format!("{number:>6} - {row}"), RED, colors),
-        ChangeTag::Insert => colored_line(&format!("       + {row}"), GREEN, colors),
+        ChangeTag::Delete => colored_line(&format!("{number:>6} - {row}"), RED, style),
+        ChangeTag::Insert => colored_line(&format!("       + {row}"), GREEN, style),
     }
 }
 
@@ -266,12 +280,9 @@ fn argument(path: &Path) -> String {
     format!("{}{path}", if path.starts_with('-') { "./" } else { "" })
 }
 
-/// Appends a newline to `text`, and colors it unless `colors` is off.
-fn colored_line(text: &str, color: &str, colors: Colors) -> String {
-    match colors {
-        Colors::On => format!("{color}{text}{RESET}\n"),
-        Colors::Off => format!("{text}\n"),
-    }
+/// Appends a newline to `text`, in `color` if the style allows it.
+fn colored_line(text: &str, color: &str, style: TextStyle) -> String {
+    if style.is_colored { format!("{color}{text}{RESET}\n") } else { format!("{text}\n") }
 }
 
 /// Escapes control characters other than tabs.
