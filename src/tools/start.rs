@@ -12,7 +12,7 @@ use super::untriggered::untriggered;
 use crate::files;
 use crate::shell::output::messages::report_error;
 use crate::shell::recorder::Header;
-use crate::shell::{self, Ended, Shell};
+use crate::shell::{self, Ended, Shell, SilentCommand};
 use kmu_cluster_setup::{Error, Opened, Options, open};
 use kmu_hsm::settings::Node;
 use kmu_hsm::user::LoginType;
@@ -31,6 +31,15 @@ pub struct RecordingTarget {
     pub file: PathBuf,
     pub force: bool,
     pub header: Header,
+}
+
+/// A tool that is connected to its cluster, and ready for the first command.
+pub struct OpenTool<T> {
+    pub tool: T,
+    pub opened: Opened,
+    /// The command that stands for `--login`. It holds the password, so it is kept only if the
+    /// session is being recorded.
+    pub login: Option<SilentCommand>,
 }
 
 /// Command-line arguments. `Debug` prints only their count, because one may be a password.

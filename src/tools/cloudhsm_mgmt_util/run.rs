@@ -9,12 +9,13 @@ use super::tool::CloudhsmMgmtUtil;
 use super::wording::Wording;
 use crate::shell::output::messages::report_error;
 use crate::shell::presentation::Input;
-use crate::shell::{Ended, Shell, SilentCommand, print};
+use crate::shell::tool::Tool;
+use crate::shell::{Ended, Shell, print};
 use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
-use crate::tools::start::{Start, sdk3_session};
+use crate::tools::start::{OpenTool, Start, sdk3_session};
+use kmu_cluster_setup::Error;
 use kmu_cluster_setup::run::journal::Argument;
-use kmu_cluster_setup::{Error, Opened};
 use kmu_hsm::store::MGMT_HISTORY_NAME;
 use kmu_hsm::user::LoginType;
 
@@ -41,9 +42,8 @@ pub fn run(start: &Start, wording: Wording, file: Option<&Path>) -> io::Result<E
         return Ok(Ended::NotStarted);
     }
 
-    let connected = start.open(Some(&LOGIN), |opened| connect(start, opened, wording, file));
-    let (Connected { servers, recorded_login }, opened) = match connected {
-        Ok(connected) => connected,
+    let OpenTool { tool, opened, login } = match open(start, wording, file) {
+        Ok(open_tool) => open_tool,
         Err(Error::Unreachable { firmware, vendor }) => {
             let wording = wording.for_cluster(firmware, vendor);
             print(&Servers::unreachable(wording, file, presentation))?;
@@ -54,50 +54,47 @@ pub fn run(start: &Start, wording: Wording, file: Option<&Path>) -> io::Result<E
             return Ok(Ended::NotStarted);
         }
     };
-    if !servers.is_connected {
-        print(&servers.startup_text)?;
+    if !tool.is_connected() {
+        print(&tool.greeting())?;
         return Ok(Ended::NotStarted);
     }
+
+    let history = opened.history(MGMT_HISTORY_NAME);
+    let shell = Shell::for_user(tool, start.shell, history.as_deref())?;
+
+    let ended = start.run_lines(shell.with_silent_command(login))?;
+    Ok(start.end(ended, &opened.cluster))
+}
+
+/// Opens the cluster, connects to its servers, and logs in if `--login` was given. The caller must
+/// check [`CloudhsmMgmtUtil::is_connected`].
+pub fn open(
+    start: &Start,
+    wording: Wording,
+    file: Option<&Path>,
+) -> Result<OpenTool<CloudhsmMgmtUtil>, Error> {
+    let presentation = start.shell.presentation;
+    let ((servers, login), opened) = start.open(Some(&LOGIN), |opened| {
+        // This fails if the HSMs require mutual TLS.
+        sdk3_session(&opened.cluster)?;
+
+        let wording = wording.for_cluster(opened.settings.firmware, opened.settings.vendor);
+        let mut servers = Servers::connect(&opened.cluster, wording, file, presentation)?;
+
+        let mut recorded_login = None;
+        if start.login {
+            let documented = DocumentedPasswords::new(&opened.settings);
+            let login = automatic_login::log_in(&mut servers, &documented, presentation)
+                .map_err(Error::Invalid)?;
+            if start.recording.is_some() {
+                recorded_login = Some(automatic_login::recorded(&login, &servers));
+            }
+        }
+        Ok((servers, recorded_login))
+    })?;
 
     let tool = CloudhsmMgmtUtil::new(servers)
         .stopping_at_failure(start.shell.strict && presentation.input == Input::Script)
         .with_finder(CommandFinder::new(ToolKind::CloudhsmMgmtUtil, &start.cluster, presentation));
-    let history = opened.history(MGMT_HISTORY_NAME);
-    let shell = Shell::for_user(tool, start.shell, history.as_deref())?;
-
-    let ended = start.run_lines(shell.with_silent_command(recorded_login))?;
-    Ok(start.end(ended, &opened.cluster))
-}
-
-struct Connected {
-    servers: Servers,
-    /// The command that stands for `--login`. It holds the password, so it is kept only if the
-    /// session is being recorded.
-    recorded_login: Option<SilentCommand>,
-}
-
-/// Connects to the servers, and logs in if `--login` was given.
-fn connect(
-    start: &Start,
-    opened: &Opened,
-    wording: Wording,
-    file: Option<&Path>,
-) -> Result<Connected, Error> {
-    // This fails if the HSMs require mutual TLS.
-    sdk3_session(&opened.cluster)?;
-
-    let presentation = start.shell.presentation;
-    let wording = wording.for_cluster(opened.settings.firmware, opened.settings.vendor);
-    let mut servers = Servers::connect(&opened.cluster, wording, file, presentation)?;
-
-    let mut recorded_login = None;
-    if start.login {
-        let documented = DocumentedPasswords::new(&opened.settings);
-        let login = automatic_login::log_in(&mut servers, &documented, presentation)
-            .map_err(Error::Invalid)?;
-        if start.recording.is_some() {
-            recorded_login = Some(automatic_login::recorded(&login, &servers));
-        }
-    }
-    Ok(Connected { servers, recorded_login })
+    Ok(OpenTool { tool, opened, login })
 }

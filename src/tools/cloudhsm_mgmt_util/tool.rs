@@ -49,6 +49,11 @@ impl CloudhsmMgmtUtil {
         Self { stops_at_failure, ..self }
     }
 
+    /// Whether enough servers answered for the tool to run. If not, its greeting reports that.
+    pub fn is_connected(&self) -> bool {
+        self.servers.is_connected
+    }
+
     pub(super) fn with_finder(self, finder: Option<CommandFinder>) -> Self {
         Self { finder, ..self }
     }

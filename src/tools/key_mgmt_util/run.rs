@@ -18,10 +18,10 @@ use crate::shell::{self, Ended, Shell, SilentCommand, journal, print};
 use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::environment_login::{self, CompletedLogin};
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
-use crate::tools::start::{RawArguments, Start, configuration_directory, sdk3_session};
+use crate::tools::start::{OpenTool, RawArguments, Start, configuration_directory, sdk3_session};
 use kmu_client::sdk_3_file::{self, DAEMON_FILE};
 use kmu_cluster_setup::run::journal::{Argument, Difference};
-use kmu_cluster_setup::{Error, Opened, read_settings};
+use kmu_cluster_setup::{Error, read_settings};
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::settings::Settings;
@@ -65,10 +65,8 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
         return Ok(Ended::NotStarted);
     }
 
-    let login_syntax = if input == InputMode::Lines { Some(&LOGIN) } else { None };
-    let connected = start.open(login_syntax, |opened| connect(start, &input, opened));
-    let (Connected { session, hints, login }, opened) = match connected {
-        Ok(connected) => connected,
+    let OpenTool { tool, opened, login } = match open(start, &input, indent) {
+        Ok(open_tool) => open_tool,
         Err(Error::Unreachable { firmware, vendor }) => {
             let output = OutputFormat::new(firmware, vendor, indent);
             // Ignore write errors: startup has already failed.
@@ -81,15 +79,10 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
         }
     };
 
-    let output = output_format(start, &input, &opened.settings, indent);
-    let finder = CommandFinder::new(ToolKind::KeyMgmtUtil, &start.cluster, presentation);
-    let tool = KeyMgmtUtil::new(session, output).with_hints(hints).with_finder(finder);
-
     let ended = match input {
         InputMode::Lines => {
             let history = opened.history(HISTORY_NAME);
             let shell = Shell::for_user(tool, start.shell, history.as_deref())?;
-            let login = login.map(|login| recorded_login(login, output));
             start.run_lines(shell.with_silent_command(login))
         }
         InputMode::Script(file) => Shell::on_standard_streams(tool, start.shell)?.run_script(&file),
@@ -108,27 +101,33 @@ fn check_recordable(start: &Start, input: &InputMode) -> Result<(), &'static str
     Ok(())
 }
 
-struct Connected {
-    session: Session,
-    hints: Hints,
-    /// The result of `--login`. It holds the password, so it is kept only if the session is being
-    /// recorded.
-    login: Option<CompletedLogin>,
-}
+/// Opens the cluster and a session, and logs in if the options or the environment say so.
+pub fn open(
+    start: &Start,
+    input: &InputMode,
+    indent: Option<Indent>,
+) -> Result<OpenTool<KeyMgmtUtil>, Error> {
+    let login_syntax = if *input == InputMode::Lines { Some(&LOGIN) } else { None };
+    let ((session, documented, login), opened) = start.open(login_syntax, |opened| {
+        let mut session = sdk3_session(&opened.cluster)?;
+        session.set_minimum_nodes(minimum_nodes(start).map_err(Error::Invalid)?);
 
-/// Opens a session, and logs in if the options or the environment say so.
-fn connect(start: &Start, input: &InputMode, opened: &Opened) -> Result<Connected, Error> {
-    let mut session = sdk3_session(&opened.cluster)?;
-    session.set_minimum_nodes(minimum_nodes(start).map_err(Error::Invalid)?);
+        let documented = DocumentedPasswords::new(&opened.settings);
+        let login = log_in(start, input, &mut session, &documented).map_err(Error::Invalid)?;
+        Ok((session, documented, login))
+    })?;
 
-    let documented = DocumentedPasswords::new(&opened.settings);
-    let login = log_in(start, input, &mut session, &documented).map_err(Error::Invalid)?;
-    Ok(Connected {
-        session,
-        hints: Hints { documented, nodes: opened.cluster.nodes().len() },
-        // Only a recording needs the credentials after this point.
-        login: if start.recording.is_some() { login } else { None },
-    })
+    let output = output_format(start, input, &opened.settings, indent);
+    let hints = Hints { documented, nodes: opened.cluster.nodes().len() };
+    let finder =
+        CommandFinder::new(ToolKind::KeyMgmtUtil, &start.cluster, start.shell.presentation);
+    let tool = KeyMgmtUtil::new(session, output).with_hints(hints).with_finder(finder);
+
+    let login = match login {
+        Some(login) if start.recording.is_some() => Some(recorded_login(login, output)),
+        _ => None,
+    };
+    Ok(OpenTool { tool, opened, login })
 }
 
 fn output_format(
