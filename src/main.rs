@@ -59,6 +59,7 @@ fn dispatch(cli: &Cli) -> io::Result<Exit> {
     }
 
     match &cli.command {
+        Some(TopCommand::Record { check: true, file, .. }) => actions::check_recording(cli, file),
         None | Some(TopCommand::Record { .. }) => actions::tool(cli),
         Some(TopCommand::Cluster { action }) => actions::cluster(cli, action),
         Some(TopCommand::Replay { recordings, options }) => {

@@ -10,10 +10,12 @@ use super::exit::Exit;
 use super::mode::RunMode;
 use super::{Cli, TopCommand, manual};
 use crate::administration::{self, ClusterAction};
+use crate::replay::{ClusterAge, ScriptTool};
 use crate::shell::output::messages::report_error;
-use crate::shell::presentation::{Format, Persona};
+use crate::shell::presentation::{Format, Input, Persona};
 use crate::shell::{Ended, StandardOutput, print, warn};
 use crate::tools::key_mgmt_util::output::{OutputFormat, json};
+use crate::tools::key_mgmt_util::run::InputMode;
 use crate::tools::start::{RecordingTarget, Start};
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 use crate::translation::{self, Translation};
@@ -59,13 +61,9 @@ pub fn tool(cli: &Cli) -> io::Result<Exit> {
     }
 
     if let Some(TopCommand::Record { file, force, .. }) = &cli.command {
-        let is_new_cluster = if cli.ephemeral {
-            true
-        } else {
-            let cluster_exists = administration::warn_if_used(&start.cluster);
-            !cluster_exists
-        };
-        let header = replay::header(&cli.session, &mut start.cluster, is_new_cluster);
+        let is_existing = !cli.ephemeral && administration::warn_if_used(&start.cluster);
+        let age = if is_existing { ClusterAge::Existing } else { ClusterAge::New };
+        let header = replay::header(&cli.session, &mut start.cluster, age);
         start.recording = Some(RecordingTarget { file: file.clone(), force: *force, header });
     }
 
@@ -78,6 +76,44 @@ pub fn tool(cli: &Cli) -> io::Result<Exit> {
         RunMode::Unknown(reason) => reject_mode(cli, &start, &reason),
     };
     ended.map(Exit::Shell)
+}
+
+/// Runs `kmu record --check`.
+pub fn check_recording(cli: &Cli, file: &Path) -> io::Result<Exit> {
+    let refuse = |reason: &str| {
+        note_rejection();
+        key_mgmt_util::run::fail(cli.output, &reason);
+        Ok(Exit::Shell(Ended::Refused))
+    };
+
+    let tool = match cli.mode() {
+        RunMode::KeyMgmtUtil(InputMode::Lines) => ScriptTool::KeyMgmtUtil,
+        RunMode::CloudhsmMgmtUtil(wording, file) => ScriptTool::MgmtUtil(wording, file),
+        RunMode::KeyMgmtUtil(_) => {
+            return refuse("record --check needs piped input, not singlecmd or scriptfile");
+        }
+        RunMode::CloudhsmCli(_) => return refuse("record doesn't support cloudhsm-cli"),
+        RunMode::Unknown(reason) => {
+            return refuse(&format!(
+                "{reason}; record --check reads the script from standard input"
+            ));
+        }
+    };
+    if !cli.ephemeral {
+        return refuse(
+            "record --check needs --ephemeral, so that it can't change a stored cluster",
+        );
+    }
+    let start = cli.start();
+    if start.shell.presentation.input != Input::Script {
+        return refuse("record --check needs piped input; add < SCRIPT to the command");
+    }
+
+    let style = replay::ReportStyle::from_process(cli.output == Format::Json);
+    match replay::check(file, &tool, start, &cli.session, style, &mut StandardOutput) {
+        Ok(result) => Ok(Exit::Replayed(result)),
+        Err(error) => replay_failed(cli, error),
+    }
 }
 
 pub fn cluster(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {

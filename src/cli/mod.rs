@@ -49,8 +49,9 @@ Session options:
 
 The cluster file, profile, seed and faults are saved in the recording.
 
-Example:
-  kmu record --ephemeral session.txt < script.txt";
+Examples:
+  kmu record --ephemeral session.txt < script.txt
+  kmu record --ephemeral --check session.txt < script.txt";
 
 /// The end of `kmu replay --help`: the top-level options that apply to replays.
 const REPLAY_OPTIONS: &str = "\
@@ -176,11 +177,14 @@ pub enum TopCommand {
     /// recorded. If the session reads any files, keep them next to the recording.
     #[command(after_help = help::wrap_to_terminal(RECORD_OPTIONS))]
     Record {
-        /// The recording to write
+        /// The recording to write or check
         file: PathBuf,
         /// Replace FILE if it exists, once the session has finished
         #[arg(long)]
         force: bool,
+        /// Write nothing; fail unless the piped script has FILE's commands and output
+        #[arg(long, conflicts_with = "force")]
+        check: bool,
         /// Pass `cloudhsm_mgmt_util [CONFIG]` to record that tool instead of key_mgmt_util
         #[arg(value_name = "TOOL")]
         tool: Vec<OsString>,

@@ -56,7 +56,7 @@ impl ConfinedShell {
     /// Reads the next command line, which is line `number` of the recording. Fails if a path in it,
     /// or in the `answers` to its prompts, is outside the scratch directory.
     pub fn read_checked_line(&mut self, number: usize, answers: &str) -> Result<Line, Diagnostic> {
-        let line = self.shell.read_line().map_err(Diagnostic::system)?;
+        let line = self.shell.read_line()?;
         // Check the paths in the text that the tool will get, after the shell has stripped any
         // pasted prompt. A line that can't be split into words needs no check, because it is never
         // run.

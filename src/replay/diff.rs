@@ -13,6 +13,7 @@ use crate::tools::passwords::TranscriptMask;
 /// The diff for one step of a recording, such as a command, that didn't print the expected output.
 #[derive(Default)]
 pub struct Difference {
+    pub kind: DifferenceKind,
     /// The step's 1-based line number.
     pub line: usize,
     /// The step's line in the recording, with passwords masked; empty for the output before the
@@ -30,6 +31,15 @@ pub struct Difference {
     text: String,
     /// Hides the passwords in the rows, if they are from a transcript.
     mask: Option<TranscriptMask>,
+}
+
+/// What differs. Only `record --check` compares commands and settings.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub enum DifferenceKind {
+    #[default]
+    Output,
+    Command,
+    Setting,
 }
 
 /// A row of a step's diff: a recorded line by its 0-based index, or a line that only the run printed.
@@ -56,6 +66,20 @@ impl Difference {
             mask: Some(mask),
             ..Self::default()
         }
+    }
+
+    /// The diff of a command or setting that was removed, added or changed at this `line`.
+    pub fn of_input(
+        kind: DifferenceKind,
+        line: usize,
+        old: Option<&str>,
+        new: Option<&str>,
+    ) -> Self {
+        let mut mask = TranscriptMask::default();
+        let title = mask.apply(old.or(new).unwrap_or_default());
+        let empty =
+            Self { kind, line, title, offset: line - 1, mask: Some(mask), ..Self::default() };
+        empty.with_changes(old.as_slice(), new.as_slice())
     }
 
     fn with_hunks(mut self, step: &ReplayStep, hunks: &[Hunk], recording: &Recording) -> Self {

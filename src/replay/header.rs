@@ -21,13 +21,20 @@ use kmu_cluster_setup::read_whole::read_text;
 use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Word, own, read_settings};
 use kmu_hsm::crypto::pem;
 
-/// Builds the header for a session's recording. `is_new` is true if the session starts on a new
-/// cluster.
+/// Whether a recorded session starts on a new cluster, as a replay does.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum ClusterAge {
+    New,
+    Existing,
+}
+
+/// Builds the header for a session's recording.
 ///
 /// This may also switch `cluster` to the virtual clock, which replays use by default. That happens
 /// if the cluster is in memory, its nodes have timers such as `down_after`, and no clock was
 /// chosen.
-pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> Header {
+pub fn header(session: &SessionOptions, cluster: &mut Options, age: ClusterAge) -> Header {
+    let is_new = age == ClusterAge::New;
     let mut session = session.clone();
     choose_clock(&mut session, cluster);
 

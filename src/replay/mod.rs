@@ -3,6 +3,7 @@
 //! describes the format.
 
 mod bless;
+mod check;
 mod cleanup;
 mod compare;
 mod confined_shell;
@@ -15,6 +16,7 @@ mod faults;
 mod header;
 mod hints;
 mod input;
+mod key_length;
 mod match_mode;
 mod mgmt_input;
 mod plan;
@@ -39,9 +41,10 @@ use std::time::Instant;
 
 use crate::recording::{self, Recording};
 use crate::session_options::SessionOptions;
+pub use check::{ScriptTool, check};
 use context::ReplayContext;
 use discovery::Action;
-pub use header::header;
+pub use header::{ClusterAge, header};
 pub use report::ReportStyle;
 pub use report::text::diff_texts;
 use report::{ReplayReport, ReplayStatus, Reporter};
@@ -82,6 +85,10 @@ pub struct ReplayOptions {
     #[arg(skip)]
     pub strict: bool,
 
+    /// Whether a script supplies the commands (`record --check`).
+    #[arg(skip)]
+    pub checks_script: bool,
+
     /// The format of the results.
     #[arg(skip)]
     pub style: ReportStyle,
@@ -117,10 +124,6 @@ impl Diagnostic {
         Self { line: Some(line), reason: reason.to_string() }
     }
 
-    fn system(error: io::Error) -> Self {
-        Self::without_line(error)
-    }
-
     fn without_line(reason: impl fmt::Display) -> Self {
         Self { line: None, reason: reason.to_string() }
     }
@@ -129,6 +132,12 @@ impl Diagnostic {
 impl From<recording::Error> for Diagnostic {
     fn from(error: recording::Error) -> Self {
         Self { line: error.line(), reason: error.to_string() }
+    }
+}
+
+impl From<io::Error> for Diagnostic {
+    fn from(error: io::Error) -> Self {
+        Self::without_line(error)
     }
 }
 
@@ -178,8 +187,7 @@ pub fn replay(
     session: &SessionOptions,
     sink: &mut dyn Write,
 ) -> Result<ReplayResult, ReplayError> {
-    let start_dir = std::env::current_dir()
-        .map_err(|error| ReplayError::System(SystemError::CurrentDirectory(error)))?;
+    let start_dir = current_dir()?;
 
     let mut reporter = Reporter::new(options, session, sink);
     for (file, action) in paths.iter().flat_map(|path| discovery::recordings(path, options)) {
@@ -198,6 +206,11 @@ pub fn replay(
         reporter.add(report).map_err(ReplayError::Output)?;
     }
     reporter.finish()
+}
+
+fn current_dir() -> Result<PathBuf, ReplayError> {
+    std::env::current_dir()
+        .map_err(|error| ReplayError::System(SystemError::CurrentDirectory(error)))
 }
 
 /// Replays `report.file`, and adds the warnings, hints and transcript to `report`. With `--bless`,

@@ -59,6 +59,13 @@ impl Plan {
 
 /// Parses a recording into its settings and the steps to replay.
 pub fn read(recording: &Recording) -> Result<Plan, Diagnostic> {
+    let plan = read_unchecked(recording)?;
+    check_commands(&plan, recording)?;
+    Ok(plan)
+}
+
+/// Like [`read`], but accepts a recording without commands.
+pub fn read_unchecked(recording: &Recording) -> Result<Plan, Diagnostic> {
     let mut builder = PlanBuilder::new(recording.lines());
     for (index, kind) in recording.kinds().enumerate() {
         match kind {
@@ -74,10 +81,7 @@ pub fn read(recording: &Recording) -> Result<Plan, Diagnostic> {
             }
         }
     }
-
-    let plan = builder.finish();
-    check_commands(&plan, recording)?;
-    Ok(plan)
+    Ok(builder.finish())
 }
 
 /// Builds a plan line by line. Each method takes the line's 0-based index.

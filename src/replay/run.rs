@@ -38,11 +38,7 @@ fn run_once(
     context: &ReplayContext<'_>,
     guesses: Guesses,
 ) -> Result<Playback, Diagnostic> {
-    let directory = ScratchDir::enter(context.start_dir).map_err(|error| {
-        Diagnostic::without_line(format!(
-            "can't create a temporary directory (set TMPDIR): {error}"
-        ))
-    })?;
+    let directory = ScratchDir::enter(context.start_dir)?;
     let setup = setup::start(plan, context, &directory)?;
     let clock = setup.opened.cluster.clock();
     let start_time = clock.now();

@@ -5,10 +5,10 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use super::cleanup;
 use super::context::ReplayContext;
 use super::error::{FileError, InspectError};
 use super::input::check_path;
+use super::{Diagnostic, cleanup};
 use crate::files::private_dir::{PrivateDir, temp_dir};
 use crate::hexadecimal;
 use crate::shell::input::words;
@@ -27,17 +27,22 @@ pub struct ScratchDir {
 impl ScratchDir {
     /// Creates a temporary directory in `TMPDIR`, or in `start_dir` if that fails, and makes it the
     /// current directory. Dropping the returned value changes back to `start_dir`.
-    pub fn enter(start_dir: &Path) -> io::Result<Self> {
+    pub fn enter(start_dir: &Path) -> Result<Self, Diagnostic> {
+        let failed = |error| {
+            Diagnostic::without_line(format!(
+                "can't create a temporary directory (set TMPDIR): {error}"
+            ))
+        };
         let mut cleanup = cleanup::lock();
-        cleanup.watch_signals()?;
+        cleanup.watch_signals().map_err(failed)?;
 
         let create = |parent: &Path| PrivateDir::new(parent, ".kmu-replay-", warn);
         let directory = match create(&temp_dir()) {
             Ok(directory) => directory,
-            Err(temp_dir_error) => create(start_dir).map_err(|_| temp_dir_error)?,
+            Err(temp_dir_error) => create(start_dir).map_err(|_| failed(temp_dir_error))?,
         };
         let path = directory.path().to_owned();
-        std::env::set_current_dir(&path)?;
+        std::env::set_current_dir(&path).map_err(failed)?;
         cleanup.directory = Some(directory);
         Ok(Self { directory: path, start_dir: start_dir.to_owned() })
     }

@@ -186,8 +186,8 @@ fn embedded_file(text: &str, line: usize, options: &Options) -> Result<NamedTemp
 
     // Paths in a cluster file are relative to that file, so create it in the scratch directory,
     // next to the session's files.
-    let mut file = NamedTempFile::new_in(".").map_err(Diagnostic::system)?;
-    file.write_all(text.as_bytes()).map_err(Diagnostic::system)?;
+    let mut file = NamedTempFile::new_in(".")?;
+    file.write_all(text.as_bytes())?;
     cluster_file::read(file.path(), options)
         .map_err(|error| Diagnostic::at(line, format!("the cluster that begins here: {error}")))?;
     Ok(file)

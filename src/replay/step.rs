@@ -69,6 +69,10 @@ impl ReplayStep {
         self.line.checked_sub(1)
     }
 
+    pub fn is_empty_prompt(&self) -> bool {
+        matches!(&self.action, StepAction::Command(typed) if typed.is_empty())
+    }
+
     /// Whether the expected output is more than empty lines.
     pub fn expects_output(&self) -> bool {
         self.expected.iter().any(|(_, line)| !line.trim().is_empty())
@@ -113,6 +117,11 @@ impl ReplayStep {
         let spare = empty.count().saturating_sub(empty_at_end);
         let spare = if self.next == Terminator::Prompt { spare.min(1) } else { spare };
         &self.expected[..self.expected.len() - spare]
+    }
+
+    /// The kind of line that follows this step.
+    pub fn terminator(&self) -> Terminator {
+        self.next
     }
 
     /// Finishes parsing this step. `end` is the index of the first line after it, and `next` is the

@@ -10,6 +10,7 @@
 //! | [`recorder`] | writing recordings |
 //! | [`signals`] | Ctrl-C, Ctrl-Z and fatal signals |
 
+mod checking;
 pub mod completion;
 mod console;
 mod current_line;
@@ -35,7 +36,7 @@ pub mod tool;
 use std::io::{self, BufRead, Write};
 use std::path::Path;
 
-pub use current_line::Explanation;
+pub use current_line::{CurrentLine, Explanation};
 pub use output::hint::Hint;
 pub use output::messages::warn;
 pub use output::standard_output::StandardOutput;
@@ -182,8 +183,7 @@ impl Shell {
 
     /// Records the session from now on, in a file that begins with `header`.
     pub fn record(&mut self, file: &Path, force: bool, header: &Header) -> io::Result<()> {
-        let text = header.text.clone() + &self.tool.recorded_settings();
-        let header = Header { text, ..header.clone() };
+        let header = header.followed_by(&self.tool.recorded_settings());
         self.console.record(Recorder::create(file, force, &header, &self.tool.prompt())?);
         Ok(())
     }

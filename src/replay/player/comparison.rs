@@ -7,11 +7,11 @@ use crate::replay::match_mode::{MatchMode, MatchModes};
 use crate::replay::playback::StepResult;
 use crate::replay::scratch_dir::split;
 use crate::replay::step::{ReplayStep, StepAction};
-use crate::replay::tokenize::{created_handles, handles_in, long_value_lengths};
-use crate::replay::{Diagnostic, input, system_error};
+use crate::replay::tokenize::{created_handles, handles_in};
+use crate::replay::{Diagnostic, input, key_length, system_error};
 use crate::shell::inspect::{self, Inspection};
 use crate::tools::key_mgmt_util::output::Item;
-use kmu_hsm::key::{Class, Key, KeyType};
+use kmu_hsm::key::Key;
 
 impl Player {
     /// Compares a step's output with the recording, and stores the diff in `result`.
@@ -61,19 +61,10 @@ impl Player {
         }
 
         // A long key length is compared approximately only if it may be random.
-        if self.shows_fixed_key_length(printed) {
+        if key_length::is_fixed(printed, || self.keys()) {
             modes.replace(Item::Data, MatchMode::Alike, MatchMode::Exact);
         }
         modes
-    }
-
-    /// Whether `printed` shows a long key length, and the last key of that length is of a type
-    /// whose length isn't random.
-    fn shows_fixed_key_length(&self, printed: &[String]) -> bool {
-        let Some(length) = long_value_lengths(printed).next() else { return false };
-        let keys = self.keys();
-        let last_key = keys.iter().rfind(|key| key.value_length as usize == length);
-        last_key.is_some_and(|key| !has_random_length(key))
     }
 
     /// Returns the reason, if any, why `--bless` must not write a step's output to the recording.
@@ -108,9 +99,4 @@ impl Player {
 fn inspection_words(words: &[String]) -> Vec<&str> {
     let from_prefix = words.iter().map(String::as_str).skip_while(|word| *word != inspect::PREFIX);
     from_prefix.skip(1).collect()
-}
-
-/// Whether the length of the encoded key varies among keys of the same size.
-fn has_random_length(key: &Key) -> bool {
-    matches!((key.key_type, key.class), (KeyType::Rsa, Class::Private) | (KeyType::Dsa, _))
 }

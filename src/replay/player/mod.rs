@@ -120,7 +120,7 @@ impl Player {
         if !step.expects_output() {
             return Ok(StepResult::default());
         }
-        self.active.shell.begin().map_err(Diagnostic::system)?;
+        self.active.shell.begin()?;
         let banner = String::from_utf8_lossy(&self.memory.take_output()).into_owned();
         let heading = String::new();
         Ok(StepResult::new(heading, &banner, None))
@@ -225,7 +225,7 @@ impl Player {
 
         let output = self.take_output(line_number)?;
         // There is no outcome at the end of the input, which ends the session.
-        let outcome = result.map_err(Diagnostic::system)?.unwrap_or(LineOutcome::Exit);
+        let outcome = result?.unwrap_or(LineOutcome::Exit);
         let printed = output.strip_prefix(&echo).unwrap_or(&output);
         Ok((printed.to_owned(), outcome))
     }

@@ -5,6 +5,7 @@ use std::path::Path;
 use super::text::{self, TextStyle};
 use super::{ReplayReport, ReplayStatus};
 use crate::replay::Diagnostic;
+use crate::replay::diff::DifferenceKind;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
 use crate::shell::output::workflow_commands::escape_commands;
@@ -20,12 +21,18 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
     }
     if let ReplayStatus::Different(differences) = &report.status {
         for difference in differences {
-            let message = format!(
-                "The output differs:\n{}",
-                text::explained_diff(difference, TextStyle::PLAIN)
-            );
+            let heading = match difference.kind {
+                DifferenceKind::Output => "The output differs",
+                DifferenceKind::Command => "The script differs",
+                DifferenceKind::Setting => "The options differ",
+            };
+            let message =
+                format!("{heading}:\n{}", text::explained_diff(difference, TextStyle::PLAIN));
             lines.push(annotation("error", &file, difference.line, message.trim_end()));
         }
+    }
+    if let Some(failure) = &report.script_failure {
+        lines.push(annotate_diagnostic("error", &file, &Diagnostic::without_line(failure)));
     }
     let level = if report.is_denied() { "error" } else { "warning" };
     lines.extend(report.warnings.iter().map(|warning| annotate_diagnostic(level, &file, warning)));

@@ -27,6 +27,9 @@ pub fn object(report: &ReplayReport) -> String {
         "warnings": report.warnings.iter().map(diagnostic).collect::<Value>(),
         "hints": report.hints,
     });
+    if let Some(failure) = &report.script_failure {
+        object["errors"] = json!([diagnostic(&Diagnostic::without_line(failure))]);
+    }
     if !report.session.is_empty() {
         object["session"] = report.session.as_str().into();
     }

@@ -44,6 +44,8 @@ pub struct ReplayReport {
     pub status: ReplayStatus,
     pub warnings: Vec<Diagnostic>,
     pub hints: Vec<String>,
+    /// Why the script of `record --check` fails, whatever its output.
+    pub script_failure: Option<String>,
     /// The transcript of the replayed session. Empty unless `--verbose` was given.
     pub session: String,
     pub duration: Duration,
@@ -68,6 +70,7 @@ impl ReplayReport {
             status: ReplayStatus::Same,
             warnings: Vec::new(),
             hints: Vec::new(),
+            script_failure: None,
             session: String::new(),
             duration: Duration::ZERO,
             unused_faults: None,
@@ -101,6 +104,10 @@ impl ReplayReport {
                 ReplayResult::Same
             }
         }
+    }
+
+    fn has_differences(&self) -> bool {
+        matches!(&self.status, ReplayStatus::Different(differences) if !differences.is_empty())
     }
 
     fn error(&self) -> Option<&Diagnostic> {

@@ -6,7 +6,7 @@ use std::path::Path;
 use similar::ChangeTag;
 
 use super::{ReplayReport, ReplayStatus};
-use crate::replay::diff::Difference;
+use crate::replay::diff::{Difference, DifferenceKind};
 use crate::replay::header::option_words;
 use crate::replay::{ReplayOptions, ReplayResult};
 use crate::session_options::SessionOptions;
@@ -17,6 +17,9 @@ use crate::shell::quoting::quoted;
 
 /// The number of lines shown around a difference.
 const CONTEXT: usize = 3;
+
+const RECORD_AGAIN: &str = "To record the script again, use --force in place of --check.\n\
+    That discards any manual edits to the recording.\n";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TextStyle {
@@ -66,7 +69,8 @@ fn status_line(report: &ReplayReport, style: TextStyle) -> String {
         ReplayStatus::Error(_) => (RED, format!("ERROR {name}")),
         ReplayStatus::Different(differences) => {
             let suffix = if report.is_denied() { format!(", {warnings}") } else { String::new() };
-            (RED, format!("FAIL  {name}: {}{suffix}", count(differences)))
+            let reason = report.script_failure.clone().unwrap_or_else(|| count(differences));
+            (RED, format!("FAIL  {name}: {reason}{suffix}"))
         }
         _ if report.is_denied() => (RED, format!("FAIL  {name}: {warnings} (--deny-warnings)")),
         ReplayStatus::Same => (GREEN, format!("ok    {name}")),
@@ -82,7 +86,12 @@ fn status_line(report: &ReplayReport, style: TextStyle) -> String {
 pub fn details(report: &ReplayReport, differences: &[Difference], style: TextStyle) -> String {
     let mut text = String::new();
     for difference in differences {
-        let Difference { line: number, title, .. } = difference;
+        let number = difference.line;
+        let title = match difference.kind {
+            DifferenceKind::Output => &difference.title,
+            DifferenceKind::Command => "the script differs",
+            DifferenceKind::Setting => "the options differ",
+        };
         let heading =
             format!("--- {}, line {number}: {}", escape_controls(&report.name()), printable(title));
         text += &colored_line(&heading, BOLD, style);
@@ -120,9 +129,13 @@ fn labeled(label: &str, message: &str, style: TextStyle) -> String {
 
 /// Formats a count such as "2 commands differ".
 pub fn count(differences: &[Difference]) -> String {
-    match differences.len() {
-        1 => String::from("1 command differs"),
-        count => format!("{count} commands differ"),
+    let settings =
+        differences.iter().filter(|difference| difference.kind == DifferenceKind::Setting).count();
+    match (settings, differences.len() - settings) {
+        (0, 1) => String::from("1 command differs"),
+        (0, commands) => format!("{commands} commands differ"),
+        (_, 0) => String::from("the options differ"),
+        (_, _) => String::from("the options and commands differ"),
     }
 }
 
@@ -203,7 +216,11 @@ pub fn summary(
     let different =
         reports.iter().filter(|report| matches!(report.status, ReplayStatus::Different(_)));
     let files: Vec<_> = different.map(|report| argument(&report.file)).collect();
-    if !files.is_empty() {
+    if options.checks_script {
+        if reports.iter().any(ReplayReport::has_differences) {
+            text += RECORD_AGAIN;
+        }
+    } else if !files.is_empty() {
         text += &bless_suggestion(&files, options, session);
     }
     text

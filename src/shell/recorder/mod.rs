@@ -37,6 +37,11 @@ pub struct Header {
 }
 
 impl Header {
+    /// Returns a copy with more lines of settings.
+    pub(super) fn followed_by(&self, settings: &str) -> Self {
+        Self { text: self.text.clone() + settings, ..self.clone() }
+    }
+
     /// Returns the names of the files that a replay creates from the header's `# hex:` lines.
     fn created_files(&self) -> impl Iterator<Item = String> {
         self.text.lines().filter_map(|line| match LineKind::classify(line) {
@@ -67,6 +72,8 @@ pub struct Recorder {
     /// Whether a command other than `exit` or `quit` has been recorded. If not, the new recording
     /// is considered empty and doesn't overwrite an existing one.
     has_commands: bool,
+    step_count: usize,
+    omission: Option<String>,
     /// The output that hasn't been written to the file yet.
     pending_output: Zeroizing<String>,
     /// A text file that the current command wrote.
@@ -104,7 +111,20 @@ impl Recorder {
         if !has_suffix(path) && !is_stream(path) {
             warn(&"kmu replay DIR won't find this recording, because its name doesn't end in .txt");
         }
+        Self::start(file, own::directory(path), header, prompt)
+    }
 
+    /// Starts a recording that is never saved. Its input files are in the current directory.
+    pub fn in_memory(header: &Header, prompt: &str) -> io::Result<Self> {
+        Self::start(RecordingFile::in_memory(), Path::new("."), header, prompt)
+    }
+
+    fn start(
+        file: RecordingFile,
+        directory: &Path,
+        header: &Header,
+        prompt: &str,
+    ) -> io::Result<Self> {
         // Keep everything before the prompt's last line.
         let spacing = prompt.trim_end_matches(|character| character != '\n');
         let mut recorder = Self {
@@ -116,13 +136,34 @@ impl Recorder {
             line_state: None,
             has_prompt: false,
             has_commands: false,
+            step_count: 0,
+            omission: None,
             pending_output: Zeroizing::default(),
             text_file: None,
-            files: RecordedFiles::new(path, &header.sources, header.created_files().collect()),
+            files: RecordedFiles::new(directory, &header.sources, header.created_files().collect()),
             inspections: RecordedInspections::new(header.replay),
         };
         recorder.file.append(&header.text)?;
         Ok(recorder)
+    }
+
+    /// The recording so far.
+    pub fn text(&self) -> &str {
+        self.file.text()
+    }
+
+    pub fn has_commands(&self) -> bool {
+        self.has_commands
+    }
+
+    /// The number of prompts and `$` lines recorded so far.
+    pub fn step_count(&self) -> usize {
+        self.step_count
+    }
+
+    /// Why a line was left out of a recording in memory. Other recordings warn about that instead.
+    pub fn omission(&self) -> Option<&str> {
+        self.omission.as_deref()
     }
 
     /// Marks the commands recorded so far as automatic, such as a login at startup. They stay in
@@ -232,7 +273,11 @@ impl Recorder {
     /// Omits an unreplayable line and its output from the recording, and warns the user.
     pub fn leave_out(&mut self, reason: &str) -> io::Result<()> {
         self.flush_output()?;
-        warn(&format_args!("this line is left out of the recording: {reason}"));
+        if self.file.is_in_memory() {
+            self.omission = Some(reason.to_owned());
+        } else {
+            warn(&format_args!("this line is left out of the recording: {reason}"));
+        }
         self.write_comment(&format!("{}{reason}\n", line::LEFT_OUT))
     }
 
@@ -343,6 +388,7 @@ impl Recorder {
         let Some(text) = RecordedFiles::text_of(path) else { return Ok(()) };
 
         self.write(&line::inspection(&format!("cat {}", words::quoted(name))))?;
+        self.step_count += 1;
         self.print(&text);
         self.flush_output()
     }
@@ -365,6 +411,7 @@ impl Recorder {
         }
         self.line_state = Some(LineState::Recorded);
         self.has_prompt = true;
+        self.step_count += 1;
         self.is_next_prompt_spaced = false;
         Ok(())
     }
@@ -384,6 +431,7 @@ impl Recorder {
             Inspection::Files(_) => LineState::Recorded,
         });
         self.has_commands = true;
+        self.step_count += 1;
         self.is_next_prompt_spaced = false;
 
         // The first word is the `$`.

@@ -31,6 +31,8 @@ pub struct RecordedFiles {
     pub public: PublicFiles,
     /// The files that exist in the replay directory before the first command.
     initial: BTreeSet<String>,
+    /// The first write that failed because of the system, such as a full disk.
+    pub system_error: Option<String>,
 }
 
 /// A session's output files that contain no secrets, with their metadata as last written.
@@ -116,14 +118,14 @@ impl PublicFiles {
 }
 
 impl RecordedFiles {
-    /// Creates a file tracker for the recording at the path `recording`.
+    /// Creates a file tracker for a recording in `directory`.
     ///
     /// `embedded` lists the settings files, such as the cluster file, that were copied into the
     /// recording. `initial` names the files that a replay creates before its first command.
-    pub fn new(recording: &Path, embedded: &[PathBuf], initial: BTreeSet<String>) -> Self {
+    pub fn new(directory: &Path, embedded: &[PathBuf], initial: BTreeSet<String>) -> Self {
         // The recording's directory is used only to warn about input files that a replay won't
         // find, so failing to resolve it isn't an error.
-        let directory = own::directory(recording).canonicalize().ok();
+        let directory = directory.canonicalize().ok();
         let embedded = embedded.iter().map(|file| (file.clone(), version_of(file))).collect();
         Self {
             directory,
@@ -133,6 +135,7 @@ impl RecordedFiles {
             reported: BTreeSet::new(),
             public: PublicFiles::default(),
             initial,
+            system_error: None,
         }
     }
 
@@ -238,7 +241,12 @@ impl RecordedFiles {
     /// Remembers which files the command wrote. `write_tracker` logs each write as it happens, so
     /// this includes files that no argument names, such as the default `wrapped_key`.
     fn note_written_files(&mut self) {
-        for (path, readers) in write_tracker::finish().written {
+        let writes = write_tracker::finish();
+        if self.system_error.is_none() {
+            self.system_error = writes.system_error;
+        }
+
+        for (path, readers) in writes.written {
             self.public.note(&path, readers);
             // Skip a file that no longer exists, because a later command can't read it.
             if let Some(version) = version_of(&path)

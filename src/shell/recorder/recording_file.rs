@@ -29,6 +29,8 @@ enum Target {
     Replacement(NewFile),
     /// A device or a pipe. The whole recording is written to it when the session ends.
     Stream(File),
+    /// No file, for `record --check`.
+    Memory,
 }
 
 /// How a recorded session ended.
@@ -46,6 +48,14 @@ impl RecordingFile {
     /// true. A regular file is made readable only by its owner.
     pub fn open(path: &Path, force: bool) -> io::Result<Self> {
         Ok(Self { text: String::new(), target: Target::open(path, force)? })
+    }
+
+    pub fn in_memory() -> Self {
+        Self { text: String::new(), target: Target::Memory }
+    }
+
+    pub fn is_in_memory(&self) -> bool {
+        matches!(self.target, Target::Memory)
     }
 
     pub fn text(&self) -> &str {
@@ -77,7 +87,7 @@ impl RecordingFile {
     pub fn mark_complete(&self) -> io::Result<()> {
         match &self.target {
             Target::New(file) => file.set_len(self.text.len() as u64),
-            Target::Stream(_) | Target::Replacement(_) => Ok(()),
+            Target::Stream(_) | Target::Replacement(_) | Target::Memory => Ok(()),
         }
     }
 
@@ -104,6 +114,7 @@ impl RecordingFile {
                 let end = if ending == Ending::StoppedEarly { UNFINISHED } else { STREAM_END };
                 stream.write_all(format!("{STREAM_START}\n{}{end}\n", self.text).as_bytes())?;
             }
+            Target::Memory => {}
         }
 
         if let Some(warning) = warning {
@@ -115,7 +126,7 @@ impl RecordingFile {
     /// Explains what an empty or incomplete session means for this file.
     fn warning(&self, ending: Ending) -> Option<String> {
         let consequence = match (&self.target, ending) {
-            (_, Ending::Complete) => return None,
+            (_, Ending::Complete) | (Target::Memory, _) => return None,
             (Target::Replacement(_), _) => "the existing recording was not replaced",
             (_, Ending::StoppedEarly) => {
                 "the recording is incomplete, and kmu replay will reject it"

@@ -1,0 +1,168 @@
+//! `kmu record --check`: records a script in memory, and compares the result with a recording.
+//!
+//! The script itself runs, with its own passwords and input files. Replaying the new recording
+//! instead would hide a wrong password, because recordings mask them.
+
+mod inputs;
+mod script;
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use super::compare::compare_step;
+use super::context::ReplayContext;
+use super::diff::{self, Difference};
+use super::match_mode::MatchMode;
+use super::plan::{self, Plan};
+use super::playback::StepResult;
+use super::report::{ReplayReport, ReplayStatus, ReportStyle, Reporter};
+use super::roles::RoleMap;
+use super::step::{StepAction, Terminator};
+use super::{
+    Diagnostic, ReplayError, ReplayOptions, ReplayResult, current_dir, hints, with_absolute_paths,
+};
+use crate::recording::Recording;
+use crate::session_options::SessionOptions;
+use crate::tools::cloudhsm_mgmt_util::wording::Wording;
+use crate::tools::key_mgmt_util::output::{Item, OutputFormat};
+use crate::tools::start::Start;
+use script::ScriptRun;
+
+/// The tool that runs the script.
+pub enum ScriptTool {
+    KeyMgmtUtil,
+    /// `cloudhsm_mgmt_util`, with its configuration file.
+    MgmtUtil(Wording, Option<PathBuf>),
+}
+
+/// Checks the script on standard input against the recording in `file`, and reports to `sink`.
+pub fn check(
+    file: &Path,
+    tool: &ScriptTool,
+    start: Start,
+    session: &SessionOptions,
+    style: ReportStyle,
+    sink: &mut dyn Write,
+) -> Result<ReplayResult, ReplayError> {
+    let start_dir = current_dir()?;
+    let context = ReplayContext {
+        start_dir: &start_dir,
+        recording: &start_dir.join(file),
+        files: &start_dir,
+        session: with_absolute_paths(session, &start_dir),
+        allow_shell: false,
+    };
+    let options = ReplayOptions { checks_script: true, style, ..ReplayOptions::default() };
+
+    let mut report = ReplayReport::new(file.to_owned(), &options);
+    report.status = match run_and_compare(&mut report, tool, start, &context) {
+        Ok(differences) if differences.is_empty() && report.script_failure.is_none() => {
+            ReplayStatus::Same
+        }
+        Ok(differences) => ReplayStatus::Different(differences),
+        Err(error) => ReplayStatus::Error(error),
+    };
+
+    let mut reporter = Reporter::new(&options, session, sink);
+    reporter.add(report).map_err(ReplayError::Output)?;
+    reporter.finish()
+}
+
+/// Returns the differences, and adds the warnings, the hints and any other failure to `report`.
+fn run_and_compare(
+    report: &mut ReplayReport,
+    tool: &ScriptTool,
+    start: Start,
+    context: &ReplayContext<'_>,
+) -> Result<Vec<Difference>, Diagnostic> {
+    if matches!(report.file.try_exists(), Ok(false)) {
+        return Err(Diagnostic::without_line("no such recording; to create it, omit --check"));
+    }
+    let recording = Recording::read(&report.file)?;
+    let plan = plan::read(&recording).map_err(|error| hints::with_cause(error, &recording))?;
+    report.warnings.clone_from(&plan.warnings);
+
+    let wrong_tool = match (tool, plan.mgmt_util) {
+        (ScriptTool::KeyMgmtUtil, Some(_)) => Some("add cloudhsm_mgmt_util after the file name"),
+        (ScriptTool::MgmtUtil(..), None) => Some("remove the tool's name from the command"),
+        _ => None,
+    };
+    if let Some(advice) = wrong_tool {
+        report.script_failure = Some(String::from("this is a recording of another tool"));
+        report.hints.push(advice.to_owned());
+        return Ok(Vec::new());
+    }
+
+    let is_strict = start.shell.strict;
+    let run = script::run(tool, start, &plan, context)?;
+    if run.stop.is_none() {
+        if !run.has_commands {
+            report.script_failure = Some(String::from("the script has no commands"));
+            return Ok(Vec::new());
+        }
+        report.add_faults(&run.faults);
+        if is_strict && !run.faults.unused_options.is_empty() {
+            report.script_failure = Some(String::from("a --fault was never triggered (--strict)"));
+        }
+    }
+
+    let commands = inputs::compare_commands(&recording, &plan, &run);
+    let mut differences = inputs::compare_settings(&plan, &run.plan);
+    if differences.is_empty() {
+        let results = compare_output(&plan, &run, commands.same_steps);
+        differences = diff::differences(&recording, &plan, &results);
+    } else {
+        report.hints.push(String::from("pass the options that the recording was made with"));
+    }
+    differences.extend(commands.differences);
+
+    if let Some(stop) = &run.stop {
+        report.script_failure = Some(stop.summary.clone());
+        for reason in &stop.reasons {
+            if !differences.iter().any(|difference| difference.explanations.contains(reason)) {
+                report.hints.push(reason.clone());
+            }
+        }
+
+        let last_output = run.plan.steps.last().map(|step| step.texts()).unwrap_or_default();
+        if last_output.iter().any(|line| OutputFormat::is_unreadable_file_error(line)) {
+            report.hints.push(String::from(
+                "under --check, the only input files are those in the recording's `# copy:` lines",
+            ));
+        }
+    }
+    Ok(differences)
+}
+
+/// Compares the output of the script's first `same_steps` steps, whose commands are the recording's.
+/// Later output would differ only as a result of the changed command.
+fn compare_output(plan: &Plan, run: &ScriptRun, same_steps: usize) -> Vec<StepResult> {
+    let mut script_steps = run.plan.steps.iter().zip(&run.notes).take(same_steps);
+    let mut roles = RoleMap::default();
+    let mut results = Vec::new();
+    for step in &plan.steps {
+        let mut result = StepResult::default();
+        let mut modes = step.modes.clone();
+
+        if !step.is_empty_prompt() {
+            let Some((script_step, notes)) = script_steps.next() else { break };
+            result.outcome = notes.outcome;
+            result.explanation = notes.explanation.clone();
+            result.printed = script_step.expected.iter().map(|(_, line)| line.clone()).collect();
+            // The prompt of `key_mgmt_util` starts with an empty line.
+            if plan.mgmt_util.is_none() && script_step.terminator() == Terminator::Prompt {
+                result.printed.pop();
+            }
+            if notes.has_fixed_key_length {
+                modes.replace(Item::Data, MatchMode::Alike, MatchMode::Exact);
+            }
+        }
+
+        // As in a replay, the banner is optional.
+        if step.action != StepAction::Begin || step.expects_output() {
+            result.hunks = compare_step(step, &result.printed, &modes, &mut roles);
+        }
+        results.push(result);
+    }
+    results
+}

@@ -1,0 +1,221 @@
+//! Runs the script on standard input as `kmu record` would, but in a temporary directory.
+
+use super::ScriptTool;
+use crate::recording::{self, Recording};
+use crate::replay::context::ReplayContext;
+use crate::replay::error::{EscapingPath, FileError};
+use crate::replay::faults::{InjectedFaults, UntriggeredFaults};
+use crate::replay::header::{ClusterAge, faults_in, header};
+use crate::replay::plan::{self, Plan};
+use crate::replay::scratch_dir::ScratchDir;
+use crate::replay::{Diagnostic, input, key_length, mgmt_input, system_error};
+use crate::shell::input::line::Line;
+use crate::shell::input::words;
+use crate::shell::memory_io::MemoryIo;
+use crate::shell::recorder::Header;
+use crate::shell::tool::{LineOutcome, Tool};
+use crate::shell::{Explanation, Shell, ShellOptions};
+use crate::tools::key_mgmt_util::run::InputMode;
+use crate::tools::start::{OpenTool, RecordingTarget, Start};
+use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
+
+/// A script's new recording, with what a recording doesn't store.
+pub struct ScriptRun {
+    pub recording: Recording,
+    pub plan: Plan,
+    /// One entry for each step of `plan`.
+    pub notes: Vec<StepNotes>,
+    /// Whether the script has a command other than `exit`.
+    pub has_commands: bool,
+    pub stop: Option<Stop>,
+    pub faults: UntriggeredFaults,
+}
+
+#[derive(Clone, Default)]
+pub struct StepNotes {
+    pub outcome: Option<LineOutcome>,
+    pub explanation: Explanation,
+    pub has_fixed_key_length: bool,
+}
+
+/// Why a script didn't run to its end.
+pub struct Stop {
+    pub summary: String,
+    pub reasons: Vec<String>,
+}
+
+/// Runs the script with the input files that the `expected` recording lists.
+pub fn run(
+    tool: &ScriptTool,
+    mut start: Start,
+    expected: &Plan,
+    context: &ReplayContext<'_>,
+) -> Result<ScriptRun, Diagnostic> {
+    // Only the faults file is read again after the directory has changed.
+    start.cluster.faults_file.clone_from(&context.session.faults);
+    let header = header(&context.session, &mut start.cluster, ClusterAge::New);
+    let file = context.recording.to_owned();
+    start.recording = Some(RecordingTarget { file, force: false, header: header.clone() });
+
+    let runner =
+        Runner { options: start.shell, header, expected, context, output: MemoryIo::default() };
+    let not_started = |error| Diagnostic::without_line(format!("can't run the script: {error}"));
+    match tool {
+        ScriptTool::KeyMgmtUtil => {
+            let opened =
+                key_mgmt_util::run::open(&start, &InputMode::Lines, context.session.indent);
+            runner.run(opened.map_err(not_started)?)
+        }
+        ScriptTool::MgmtUtil(wording, file) => {
+            let opened = cloudhsm_mgmt_util::run::open(&start, *wording, file.as_deref())
+                .map_err(not_started)?;
+            if !opened.tool.is_connected() {
+                return Err(Diagnostic::without_line(
+                    "can't run the script: a server is unreachable",
+                ));
+            }
+            runner.run(opened)
+        }
+    }
+}
+
+struct Runner<'a> {
+    options: ShellOptions,
+    header: Header,
+    expected: &'a Plan,
+    context: &'a ReplayContext<'a>,
+    output: MemoryIo,
+}
+
+impl Runner<'_> {
+    fn run(&self, open_tool: OpenTool<impl Tool + 'static>) -> Result<ScriptRun, Diagnostic> {
+        let OpenTool { tool, opened, login } = open_tool;
+        let directory = ScratchDir::enter(self.context.start_dir)?;
+        for (line, names) in self.expected.values_of("copy") {
+            directory
+                .create_files("copy", names, self.context)
+                .map_err(|error| Diagnostic::at(line, describe(&error)))?;
+        }
+
+        let clock = opened.cluster.clock();
+        let start_time = clock.now();
+        let mut shell = Shell::for_check(tool, self.options, &self.header, &self.output)?
+            .with_silent_command(login);
+        shell.begin()?;
+
+        // The first step is the banner.
+        let mut notes = vec![StepNotes::default(); 1 + shell.recorder()?.step_count()];
+        let stop = self.run_lines(&mut shell, &mut notes)?;
+
+        let recorder = shell.recorder()?;
+        system_error::check(recorder.files.system_error.take(), None)?;
+        let has_commands = recorder.has_commands();
+        let recording = Recording::parse(recorder.text().as_bytes()).map_err(unrecordable)?;
+        let plan = plan::read_unchecked(&recording)?;
+        if stop.is_none() {
+            shell.finish_recording()?;
+        }
+
+        let session = &self.context.session;
+        let injected = InjectedFaults {
+            faults: session.fault.clone(),
+            lines: vec![None; session.fault.len()],
+            shared: session.faults.as_deref().and_then(faults_in).unwrap_or_default(),
+            cluster_line: None,
+        };
+        let faults = injected.untriggered_in(&opened, clock.now().saturating_sub(start_time));
+        Ok(ScriptRun { recording, plan, notes, has_commands, stop, faults })
+    }
+
+    /// Runs lines until the script ends or must stop, and adds `notes` for each recorded step.
+    fn run_lines(
+        &self,
+        shell: &mut Shell,
+        notes: &mut Vec<StepNotes>,
+    ) -> Result<Option<Stop>, Diagnostic> {
+        loop {
+            // Only the recording is compared.
+            self.output.take_output();
+            let line = shell.read_line()?;
+            let place = format!("line {} of the script", shell.current_line().number.unwrap_or(1));
+            if let Line::Text(text) = &line {
+                if is_blank_or_comment(text) {
+                    continue;
+                }
+                self.check_paths(text).map_err(|EscapingPath(path)| {
+                    Diagnostic::without_line(format!(
+                        "{place} uses {path:?}, but --check runs in a temporary directory; use a \
+                         relative path without \"..\""
+                    ))
+                })?;
+            }
+
+            let old_length = shell.recorder()?.text().len();
+            let Some(outcome) = shell.run_line(line)? else { return Ok(None) };
+            let text = shell.recorder()?.text().as_bytes();
+            if text.len() as u64 > recording::MAX_LENGTH {
+                return Err(unrecordable(recording::Error::TooLong));
+            }
+
+            // A line can add a second step, the `$ cat` of the file that it wrote.
+            let added: Vec<_> =
+                String::from_utf8_lossy(&text[old_length..]).lines().map(str::to_owned).collect();
+            let step_notes = StepNotes {
+                outcome: Some(outcome),
+                explanation: shell.explanation(),
+                has_fixed_key_length: key_length::is_fixed(&added, || shell.own_keys()),
+            };
+            notes.resize(1 + shell.recorder()?.step_count(), step_notes);
+
+            let mut reasons = shell.explanation().reasons;
+            if let Some(omission) = shell.recorder()?.omission() {
+                reasons.push(format!("record leaves this line out: {omission}"));
+                return Ok(Some(Stop { summary: format!("{place} can't be recorded"), reasons }));
+            }
+            if self.options.strict && shell.current_line().has_failed(outcome) {
+                if reasons.is_empty() {
+                    reasons.extend(shell.current_line().failure(outcome));
+                }
+                return Ok(Some(Stop { summary: format!("{place} failed (--strict)"), reasons }));
+            }
+            if outcome == LineOutcome::Exit {
+                return Ok(None);
+            }
+        }
+    }
+
+    /// Checks that a line's files are inside the temporary directory.
+    fn check_paths(&self, line: &str) -> Result<(), EscapingPath> {
+        // A line that can't be split into words never runs.
+        let Ok(words) = words::split(line) else { return Ok(()) };
+        match self.expected.mgmt_util {
+            // The answers aren't known yet, but none of them names a file to write.
+            Some(_) => mgmt_input::check_paths(&words, ""),
+            None => input::check_paths(&words),
+        }
+    }
+}
+
+fn is_blank_or_comment(line: &str) -> bool {
+    let is_recordable = recording::line::control_character(line).is_none();
+    let is_blank = words::split(line).is_ok_and(|words| words.is_empty());
+    is_recordable && (is_blank || words::is_comment(line))
+}
+
+fn unrecordable(error: recording::Error) -> Diagnostic {
+    Diagnostic::without_line(format!("can't record the script: {error}"))
+}
+
+/// Describes an error in a `# copy:` line, whose files come from the current directory.
+fn describe(error: &FileError) -> String {
+    match error {
+        FileError::MissingSource { name, cause } => format!(
+            "{name}: {cause}; --check takes input files from the current directory. If the script \
+             no longer reads this one, delete it from this line"
+        ),
+        FileError::EscapingLink(name) => {
+            format!("{name}: links to a file outside the current directory; use a copy instead")
+        }
+        other => other.to_string(),
+    }
+}
