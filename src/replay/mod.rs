@@ -239,7 +239,8 @@ fn replay_one(
         allow_shell: options.allow_shell,
     };
     let playback = run::run(&plan, &context).map_err(add_cause)?;
-    add_playback_warnings(report, &playback, &context.session);
+    report.warnings.extend(playback.warnings.iter().map(Diagnostic::without_line));
+    report.add_faults(&playback.faults, &context.session);
     if options.verbose {
         report.session = playback.transcript(&plan);
     }
@@ -269,22 +270,6 @@ fn replay_one(
     }
     report.hints = hints::hints(&recording, &plan, &playback);
     Ok(ReplayStatus::Different(differences))
-}
-
-/// Adds the warnings about a run's options and faults to `report`.
-fn add_playback_warnings(
-    report: &mut ReplayReport,
-    playback: &playback::Playback,
-    session: &SessionOptions,
-) {
-    report.warnings.extend(playback.warnings.iter().map(Diagnostic::without_line));
-    report.add_faults(&playback.faults);
-    if let Some(file) = &session.faults
-        && !file.exists()
-    {
-        let warning = format!("the faults file {} does not exist", file.display());
-        report.warnings.push(Diagnostic::without_line(warning));
-    }
 }
 
 /// Makes the `--cluster` and `--faults` paths absolute, because a replay runs in another directory.

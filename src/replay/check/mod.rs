@@ -100,7 +100,7 @@ fn run_and_compare(
             report.script_failure = Some(String::from("the script has no commands"));
             return Ok(Vec::new());
         }
-        report.add_faults(&run.faults);
+        report.add_faults(&run.faults, &context.session);
         if is_strict && !run.faults.unused_options.is_empty() {
             report.script_failure = Some(String::from("a --fault was never triggered (--strict)"));
         }

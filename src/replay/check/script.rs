@@ -53,6 +53,8 @@ pub fn run(
 ) -> Result<ScriptRun, Diagnostic> {
     // Only the faults file is read again after the directory has changed.
     start.cluster.faults_file.clone_from(&context.session.faults);
+    // Like a replay, a check doesn't warn that its keys are predictable.
+    start.cluster.warn = |_| {};
     let header = header(&context.session, &mut start.cluster, ClusterAge::New);
     let file = context.recording.to_owned();
     start.recording = Some(RecordingTarget { file, force: false, header: header.clone() });

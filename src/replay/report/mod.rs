@@ -78,9 +78,17 @@ impl ReplayReport {
         }
     }
 
-    pub fn add_faults(&mut self, faults: &UntriggeredFaults) {
+    /// Adds the warnings about faults that had no effect.
+    pub fn add_faults(&mut self, faults: &UntriggeredFaults, session: &SessionOptions) {
         self.warnings.extend_from_slice(&faults.warnings);
         self.unused_faults = Some(faults.unused_options.clone());
+
+        if let Some(file) = &session.faults
+            && !file.exists()
+        {
+            let warning = format!("the faults file {} does not exist", file.display());
+            self.warnings.push(Diagnostic::without_line(warning));
+        }
     }
 
     /// Returns true if the recording has warnings and `--deny-warnings` was given. It then counts

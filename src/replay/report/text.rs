@@ -99,7 +99,7 @@ pub fn details(report: &ReplayReport, differences: &[Difference], style: TextSty
     }
 
     for hint in &report.hints {
-        text += &labeled("hint", hint, style);
+        text += &hint_lines(hint, style);
     }
     text
 }
@@ -108,18 +108,18 @@ pub fn details(report: &ReplayReport, differences: &[Difference], style: TextSty
 pub fn explained_diff(difference: &Difference, style: TextStyle) -> String {
     let mut text = diff(difference.folded(), style);
     for explanation in &difference.explanations {
-        text += &labeled("cause", explanation, style);
+        text += &hint_lines(explanation, style);
     }
     text
 }
 
-/// Formats a message, with `label` in the column of `ok` and `FAIL`.
-/// Only its first line wraps, because the others are meant to be copied.
-fn labeled(label: &str, message: &str, style: TextStyle) -> String {
-    const INDENT: usize = 6;
+/// Formats a hint. Only its first line wraps, because the others are meant to be copied.
+fn hint_lines(hint: &str, style: TextStyle) -> String {
+    const LABEL: &str = "hint  ";
+    const INDENT: usize = LABEL.len();
 
-    let mut lines = message.lines().map(printable);
-    let first_line = format!("{label:INDENT$}{}", lines.next().unwrap_or_default());
+    let mut lines = hint.lines().map(printable);
+    let first_line = format!("{LABEL}{}", lines.next().unwrap_or_default());
     let mut text = wrap::fill(&first_line, style.width.unwrap_or(usize::MAX), INDENT) + "\n";
     for line in lines {
         text += &format!("{:INDENT$}{line}\n", "");
