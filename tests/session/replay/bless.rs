@@ -308,3 +308,33 @@ fn failure_that_the_recording_expects_is_not_new_in_another_profile() {
     assert!(blessed.succeeded().contains("\nnew "));
     assert_eq!(blessed.stderr(), "");
 }
+
+#[test]
+fn blessed_key_table_is_aligned_like_a_new_recording() {
+    let scratch = Scratch::new();
+    let recording_with = |label: &str| {
+        let script =
+            format!("genSymKey -t 31 -s 32 -l a\ngenSymKey -t 31 -s 32 -l {label}\n$ keys");
+        super::record(&scratch, &[], &script).replace("\n7 ", "\n# The second key\n7 ")
+    };
+    // Gives the first key a handle from another cluster, which is wider than the column's title.
+    let with_foreign_handle = |text: &str| {
+        text.replace("# exact: handles, sessions\n", "")
+            .replace("Handle: 6", "Handle: 1048582")
+            .replace("\nhandle ", "\nhandle  ")
+            .replace("\n6      ", "\n1048582 ")
+            .replace("\n7 ", "\n7  ")
+    };
+
+    for (old, new) in [("b", "a-much-longer-label"), ("a-much-longer-label", "b")] {
+        let edited = recording_with(old).replace(&format!("-l {old}"), &format!("-l {new}"));
+        let expected = recording_with(new);
+        for (edited, expected) in
+            [(with_foreign_handle(&edited), with_foreign_handle(&expected)), (edited, expected)]
+        {
+            scratch.write("s.txt", edited);
+            scratch.run(&["replay", "--bless", "s.txt"], "").succeeded();
+            assert_eq!(scratch.read("s.txt"), expected);
+        }
+    }
+}

@@ -2,10 +2,12 @@
 
 mod bless;
 mod changes;
+mod check;
 mod ci_reports;
 mod completeness;
 mod confinement;
 mod edited;
+mod explanations;
 mod inspections;
 mod passwords;
 mod properties;

@@ -3,11 +3,12 @@
 //! `REPLAY_SESSIONS` and `REPLAY_CHANGES` set the seed and the case counts.
 
 use std::collections::HashSet;
+use std::process::Command;
 
 use serde_json::Value;
 
 use crate::support::rng::{Rng, env_or, repetitions};
-use crate::support::{LOGIN, Scratch};
+use crate::support::{Finished, LOGIN, Scratch};
 
 const CLUSTER: &str = "# hunter2_pwd is the password\nfips_mode = false\nsession_node = 1\n\
     first_handles = [7, 6]\n[[node]]\nid = 0\n[[node]]\nid = 1\n[[node]]\nid = 5\n\
@@ -161,9 +162,8 @@ impl Session {
         self.options.contains(&"--seed")
     }
 
-    /// Runs this session under `kmu record`, and returns the recording. The input is typed on a
-    /// pseudo-terminal if `is_typed` is true, and read from a file otherwise.
-    fn record(&self, is_typed: bool) -> String {
+    /// Returns a directory with the session's files, and the command that records it there.
+    fn prepare(&self) -> (Scratch, Command) {
         let scratch = with_inputs();
         std::fs::create_dir(scratch.path("out")).unwrap();
         scratch.write("cluster.toml", CLUSTER);
@@ -177,6 +177,13 @@ impl Session {
         if self.options.contains(&"--cluster") {
             command.env("KMU_PASSWORD", "hunter2_pwd");
         }
+        (scratch, command)
+    }
+
+    /// Runs this session under `kmu record`, and returns the recording. The input is typed on a
+    /// pseudo-terminal if `is_typed` is true, and read from a file otherwise.
+    fn record(&self, is_typed: bool) -> String {
+        let (scratch, mut command) = self.prepare();
         if is_typed {
             let mut terminal = crate::support::pty::Pty::spawn(command.env("TERM", "dumb"), None);
             // The first Ctrl-D ends any pending prompt, and the second ends the session.
@@ -231,6 +238,35 @@ fn recordings_of_random_sessions_replay_successfully() {
         let shown = replayed.stdout() + &warnings.collect::<String>();
         assert_eq!(shown, "ok    session.txt\n", "{session:?}\n{recording}");
     }
+}
+
+#[test]
+fn random_script_passes_its_own_check_unless_record_omits_a_line() {
+    let mut passed = 0;
+    for (_, mut session) in sessions(3, repetitions(16)) {
+        if !session.options.contains(&"--ephemeral") {
+            continue;
+        }
+        for unrecordable in ["findkye\n", "findKey -l 'open\n", "bogus\n", "deleteUser CU nobody\n"]
+        {
+            session.lines = session.lines.replace(unrecordable, "");
+        }
+        let recording = session.record(false);
+
+        let (scratch, mut command) = session.prepare();
+        scratch.write("session.txt", &recording);
+        let input = std::fs::File::open(scratch.write("input", &session.lines)).unwrap();
+        let checked = Finished(command.arg("--check").stdin(input).output().unwrap());
+
+        let shown = checked.stdout() + &checked.stderr();
+        let expected = if recording.contains("# A line is left out") { 1 } else { 0 };
+        assert_eq!(checked.status(), expected, "{session:?}\n{shown}");
+        assert!(!shown.contains("hunter2"), "{shown}");
+        if expected == 0 {
+            passed += 1;
+        }
+    }
+    assert!(passed > 0);
 }
 
 #[test]

@@ -281,3 +281,13 @@ fn session_cannot_read_or_write_the_file_that_it_is_being_recorded_to() {
         assert!(errors.contains("s.txt: this session is being recorded to it"), "{errors}");
     }
 }
+
+#[test]
+fn suggested_golden_test_for_cloudhsm_cli_fails_on_a_typo() {
+    let scratch = Scratch::new();
+    let advice = scratch.run(&["--ephemeral", "record", "s.txt", "cloudhsm-cli"], "").stderr();
+    let (_, command) = advice.rsplit_once(": kmu ").unwrap();
+    let arguments: Vec<_> = command.split_whitespace().collect();
+    scratch.run(&arguments, "key list\n").succeeded();
+    assert_eq!(scratch.run(&arguments, "key lst\n").status(), 1);
+}
