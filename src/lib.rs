@@ -8,7 +8,7 @@
 //! | Step | File |
 //! |---|---|
 //! | read the line and split it into words | [`src/shell/mod.rs`](shell) |
-//! | find the command | [`src/tools/key_mgmt_util/commands/mod.rs`](tools::key_mgmt_util::commands) |
+//! | find the command | [`src/tools/key_mgmt_util/commands/dispatch.rs`](tools::key_mgmt_util::commands) |
 //! | parse its flags | [`src/tools/key_mgmt_util/language/parse.rs`](tools::key_mgmt_util::language) |
 //! | look up the curve, check the other values | `src/tools/key_mgmt_util/language/read.rs` |
 //! | build the request | `src/tools/key_mgmt_util/commands/generate_ecc_key_pair.rs` |

@@ -25,3 +25,8 @@ pub fn unsupported(vendor: Vendor) -> impl Iterator<Item = (Group, &'static str)
     let commands: &[_] = if vendor == Vendor::Azure { &AZURE } else { &[] };
     commands.iter().copied()
 }
+
+/// Whether `name` is a command of `vendor`'s tool that kmu doesn't implement.
+pub fn is_unsupported(name: &str, vendor: Vendor) -> bool {
+    unsupported(vendor).any(|(_, unsupported)| unsupported == name)
+}

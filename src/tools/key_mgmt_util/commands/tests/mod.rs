@@ -3,7 +3,9 @@
 mod parse;
 
 use super::*;
-use crate::tools::key_mgmt_util::language::{AnyFlag, Valid, ValueHint};
+use crate::shell::input::words::Word;
+use crate::tools::key_mgmt_util::language::{AnyFlag, Valid, ValueHint, parse};
+use kmu_hsm::settings::Vendor;
 
 #[test]
 fn declared_flags_match_the_syntax_line_in_the_help_and_have_descriptions() {
