@@ -143,21 +143,32 @@ impl Connection {
             None => self.nodes.iter_mut().map(Session::begin_without_fault).collect(),
         };
 
-        let mut results = NodeResults::new();
+        let mut values = Vec::new();
+        let mut errors = Vec::new();
+        let mut missed = Vec::new();
         for (node, mut node_request) in ids.into_iter().zip(node_requests) {
-            let answer = send(&mut node_request);
-            if answer.value.is_none() {
-                check_can_continue(&mut self.client, &answer.status)?;
+            let Answer { value, status } = send(&mut node_request);
+            if !status.code.is_success() && !UP_TO_DATE.contains(&status.code) {
+                missed.push(node);
             }
-            results.add(node, answer);
+            if let Some(value) = value {
+                values.push(value);
+            } else {
+                check_can_continue(&mut self.client, &status)?;
+                errors.push(status);
+            }
         }
-        results.check_any_succeeded()?;
+        if values.is_empty()
+            && let Some(first_error) = errors.into_iter().next()
+        {
+            return Err(first_error.into());
+        }
 
         let is_change = request.is_some_and(|request| CHANGES.contains(&request.operation));
         if is_change {
-            self.missed = results.missed;
+            self.missed = missed;
         }
-        Ok(results.values)
+        Ok(values)
     }
 
     /// Wipes the secrets that earlier requests left in memory, such as cached keys, from all of
@@ -166,39 +177,6 @@ impl Connection {
         self.session().wipe_traces();
         for session in &mut self.nodes {
             session.wipe_traces();
-        }
-    }
-}
-
-/// The nodes' responses to one request.
-struct NodeResults<T> {
-    values: Vec<T>,
-    errors: Vec<Status>,
-    /// The nodes that failed, other than by being up to date already.
-    missed: Vec<NodeId>,
-}
-
-impl<T> NodeResults<T> {
-    fn new() -> Self {
-        Self { values: Vec::new(), errors: Vec::new(), missed: Vec::new() }
-    }
-
-    fn add(&mut self, node: NodeId, answer: Answer<T>) {
-        let code = answer.status.code;
-        if !code.is_success() && !UP_TO_DATE.contains(&code) {
-            self.missed.push(node);
-        }
-        match answer.into_result() {
-            Ok(value) => self.values.push(value),
-            Err(status) => self.errors.push(status),
-        }
-    }
-
-    /// Returns the first node's error if every node failed.
-    fn check_any_succeeded(&self) -> Result<(), Failure> {
-        match self.errors.first() {
-            Some(status) if self.values.is_empty() => Err(status.clone().into()),
-            _ => Ok(()),
         }
     }
 }

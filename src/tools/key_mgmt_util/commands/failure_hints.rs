@@ -21,34 +21,17 @@ pub(super) fn failure_hints(
         return Vec::new();
     }
 
-    let mut hints = unknown_key_hints(session, arguments);
-    hints.extend(unknown_user_hints(session, arguments));
-    if code != ReturnCode::M_VALUE_TOO_LARGE
-        && let Some(hint) = m_value_hint(arguments)
-    {
-        hints.push(hint);
-    }
-    hints
-}
-
-fn unknown_key_hints(session: &mut Session, arguments: &Arguments) -> Vec<String> {
-    // Check the key handles only if a crypto user is logged in, since other users can't use keys.
-    let is_crypto_user = session.user().is_some_and(|(kind, _)| kind == UserType::CryptoUser);
-    if !is_crypto_user {
-        return Vec::new();
-    }
-
     let mut hints = Vec::new();
-    for (flag, key) in arguments.all::<Handle>() {
-        if is_unknown_key(session, *key) {
-            hints.push(format!("{flag} {key}: there is no such key"));
+
+    // Check the key handles only if a crypto user is logged in, since other users can't use keys.
+    if session.user().is_some_and(|(kind, _)| kind == UserType::CryptoUser) {
+        for (flag, key) in arguments.all::<Handle>() {
+            if is_unknown_key(session, *key) {
+                hints.push(format!("{flag} {key}: there is no such key"));
+            }
         }
     }
-    hints
-}
 
-fn unknown_user_hints(session: &mut Session, arguments: &Arguments) -> Vec<String> {
-    let mut hints = Vec::new();
     for (flag, users) in arguments.all::<Vec<UserId>>() {
         for user in users.iter().filter(|user| is_unknown_user(session, **user)) {
             hints.push(format!(
@@ -56,18 +39,18 @@ fn unknown_user_hints(session: &mut Session, arguments: &Arguments) -> Vec<Strin
             ));
         }
     }
-    hints
-}
 
-/// Returns a hint if `-m_value` asks for more approvers than the key has users.
-fn m_value_hint(arguments: &Arguments) -> Option<String> {
-    let m_value = arguments.get(&new_key_flags::M_VALUE)?;
-    let shared_with = arguments.get(&new_key_flags::USERS).unwrap_or_default();
-    let max_approvers = shared_with.len() + 1;
-    if usize::from(m_value) <= max_approvers {
-        return None;
+    if code != ReturnCode::M_VALUE_TOO_LARGE
+        && let Some(m_value) = arguments.get(&new_key_flags::M_VALUE)
+    {
+        let shared_with = arguments.get(&new_key_flags::USERS).unwrap_or_default();
+        let max_approvers = shared_with.len() + 1;
+        if usize::from(m_value) > max_approvers {
+            hints.push(format!(
+                "-m_value {m_value}: must be at most {max_approvers} (the owner plus the users in \
+                 -u)"
+            ));
+        }
     }
-    Some(format!(
-        "-m_value {m_value}: must be at most {max_approvers} (the owner plus the users in -u)"
-    ))
+    hints
 }

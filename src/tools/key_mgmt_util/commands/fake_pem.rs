@@ -194,34 +194,26 @@ fn examine_file(context: &mut Context<'_>, file: &Path) -> (ReturnCode, HandleFi
 fn examine_handle(hsm: &Admitted<'_>, handle: u64) -> (ReturnCode, HandleFileVerdict) {
     // The real client compares only the lower 32 bits of key handles.
     let lower_bits = handle as u32;
-    match find_private_key(hsm, lower_bits) {
-        Ok(()) => (ReturnCode::SUCCESS, HandleFileVerdict::Known(lower_bits)),
-        // The real client also reports a failed search as an invalid handle.
-        Err(code) => (code, HandleFileVerdict::Unknown(lower_bits)),
-    }
-}
 
-/// Checks that the user can see a private key whose handle has these lower 32 bits.
-fn find_private_key(hsm: &Admitted<'_>, lower_bits: u32) -> Result<(), ReturnCode> {
-    let answer = hsm.find_key(&candidate_search(hsm, lower_bits));
-    if !answer.status.code.is_success() {
-        return Err(answer.status.code);
-    }
-
-    let handles = answer.value.unwrap_or_default();
-    let exists = handles.iter().any(|handle| handle.0 as u32 == lower_bits);
-    if exists { Ok(()) } else { Err(ReturnCode::INVALID_HANDLE) }
-}
-
-/// Builds a search for the private keys whose handles may have these lower 32 bits.
-fn candidate_search(hsm: &Admitted<'_>, lower_bits: u32) -> FindKey {
-    let mut search = FindKey { class: Some(Class::Private.number().into()), ..FindKey::default() };
     // Listing every private key is slow. The 32 bits may be the whole handle, so look that key up
     // first. If it's a private key, limit the search to keys with its modulus.
+    let mut search = FindKey { class: Some(Class::Private.number().into()), ..FindKey::default() };
     if let Some(key) = hsm.describe_key(Handle(lower_bits.into())).value
         && key.class == Class::Private
     {
         search.modulus = Some(key.modulus);
     }
-    search
+
+    let answer = hsm.find_key(&search);
+    if !answer.status.code.is_success() {
+        // The real client also reports a failed search as an invalid handle.
+        return (answer.status.code, HandleFileVerdict::Unknown(lower_bits));
+    }
+
+    let handles = answer.value.unwrap_or_default();
+    if handles.iter().any(|handle| handle.0 as u32 == lower_bits) {
+        (ReturnCode::SUCCESS, HandleFileVerdict::Known(lower_bits))
+    } else {
+        (ReturnCode::INVALID_HANDLE, HandleFileVerdict::Unknown(lower_bits))
+    }
 }
