@@ -102,14 +102,15 @@ pub fn file(name: &Path) -> Argument {
 }
 
 /// Notes that `tool` accepted something that the real one may not.
-pub fn forgive(tool: &str, difference: Difference) {
+pub fn note_difference(tool: &str, difference: Difference) {
     journal::note(|| Event::Forgave(tool.to_owned(), difference));
 }
 
-/// Like [`forgive`], for one of kmu's conveniences, which are fine to use under the name `kmu`.
-pub fn forgive_convenience(tool: &str, presentation: Presentation, difference: Difference) {
+/// Like [`note_difference`], for one of kmu's conveniences, which are fine to use under the name
+/// `kmu`.
+pub fn note_convenience(tool: &str, presentation: Presentation, difference: Difference) {
     if presentation.persona == Persona::RealTool {
-        forgive(tool, difference);
+        note_difference(tool, difference);
     }
 }
 

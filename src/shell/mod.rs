@@ -284,7 +284,7 @@ impl Shell {
 
     /// Ends a session whose input ran out before an `exit` command.
     fn end_without_exit(&mut self) -> io::Result<()> {
-        journal::forgive(self.tool.name(), Difference::NoExit);
+        journal::note_difference(self.tool.name(), Difference::NoExit);
         // Finish the recording now, so that it omits the farewell.
         self.console.finish_recording(&*self.tool)?;
         self.console.print(&self.tool.farewell());
@@ -386,7 +386,7 @@ impl Shell {
         let tool_name = self.tool.name();
         journal::begin(tool_name, || self.tool.journaled(words));
         if has_quotes {
-            journal::forgive(tool_name, Difference::Quotes);
+            journal::note_difference(tool_name, Difference::Quotes);
         }
 
         let outcome = self.tool.run(words, &mut self.console);

@@ -1,7 +1,7 @@
 //! Strips the prompt from lines that were pasted from a guide or a transcript.
 
 use super::input::words::Word;
-use super::journal::forgive_convenience;
+use super::journal::note_convenience;
 use super::presentation::Presentation;
 use super::tool::Tool;
 use kmu_cluster_setup::run::journal::Difference;
@@ -10,7 +10,7 @@ use kmu_cluster_setup::run::journal::Difference;
 pub fn without_prompt(line: Word, tool: &dyn Tool, presentation: Presentation) -> Word {
     match strip_pasted_prompt(&line, tool) {
         Some(typed) => {
-            forgive_convenience(tool.name(), presentation, Difference::PastedPrompt);
+            note_convenience(tool.name(), presentation, Difference::PastedPrompt);
             Word::new(typed.to_owned())
         }
         None => line,

@@ -71,7 +71,7 @@ impl Shell {
 
         if input.get_ref().has_converted() {
             let presentation = self.options.presentation;
-            journal::forgive_convenience(self.tool.name(), presentation, Difference::Encoding);
+            journal::note_convenience(self.tool.name(), presentation, Difference::Encoding);
         }
         if has_lone_return {
             self.console.warn(line::LONE_RETURN);
@@ -103,7 +103,7 @@ impl Shell {
 
         // The real tool would pass the rest of such a line to the system shell.
         if text.contains("shell") {
-            journal::forgive_convenience(self.tool.name(), presentation, Difference::ShellWord);
+            journal::note_convenience(self.tool.name(), presentation, Difference::ShellWord);
         }
         self.print_unrecorded_notice(Notice::ScriptLine(&text));
         self.run_text(&text)

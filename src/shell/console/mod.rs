@@ -11,7 +11,7 @@ use super::input::line::{self, Line};
 use super::input::secrets;
 use super::input::typography::password_remark;
 use super::input::words::{self, Word};
-use super::journal::forgive_convenience;
+use super::journal::note_convenience;
 use super::keys::{self, KeysCommand};
 use super::memory_io::MemoryIo;
 use super::output::color;
@@ -176,7 +176,7 @@ impl ShellConsole {
         if let LineSource::Piped(input) = &self.source
             && input.source().has_converted()
         {
-            forgive_convenience(tool.name(), presentation, Difference::Encoding);
+            note_convenience(tool.name(), presentation, Difference::Encoding);
         }
         line
     }

@@ -7,7 +7,7 @@ use super::servers::Servers;
 use super::wording::{FAREWELL, INVALID_CHOICE, NO_PASSWORD, PASSWORDS_DIFFER};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::input::words::Word;
-use crate::shell::journal::forgive;
+use crate::shell::journal::note_difference;
 use crate::shell::tool::{Console, LineOutcome};
 use crate::tools::error_hints;
 use crate::tools::question::Question;
@@ -232,7 +232,7 @@ impl Context<'_> {
             self.send_to(number, &mut send);
             if USER_CHANGES.contains(&self.request.command) {
                 // Tell `kmu run` that the real tool would have left this HSM's users unchanged.
-                forgive(super::NAME, Difference::OmittedHsm);
+                note_difference(super::NAME, Difference::OmittedHsm);
             }
         }
     }

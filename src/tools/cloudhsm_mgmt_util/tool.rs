@@ -16,7 +16,7 @@ use crate::recording::prompt;
 use crate::shell::completion::Completer;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::{Word, is_comment, quoted};
-use crate::shell::journal::forgive_convenience;
+use crate::shell::journal::note_convenience;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::warn_of_replay;
 use crate::shell::output::progress::ProgressHook;
@@ -268,7 +268,7 @@ impl Tool for CloudhsmMgmtUtil {
         // `exit` normally leaves server mode. In global mode there is nothing to leave but the
         // program, so treat it as `quit`.
         if command.name == "exit" && self.servers.selected.is_none() {
-            forgive_convenience(super::NAME, console.presentation(), Difference::Exit);
+            note_convenience(super::NAME, console.presentation(), Difference::Exit);
             return self.run_command(&commands::QUIT, arguments, console);
         }
         if arguments.first().is_some_and(|word| asks_for_help(word)) {

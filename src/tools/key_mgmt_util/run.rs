@@ -188,7 +188,7 @@ fn log_in(
 ) -> Result<Option<CompletedLogin>, String> {
     let presentation = start.shell.presentation;
     if start.login {
-        journal::forgive_convenience(super::NAME, presentation, Difference::AutomaticLogin);
+        journal::note_convenience(super::NAME, presentation, Difference::AutomaticLogin);
         return environment_login::log_in_by_option(session, documented, presentation).map(Some);
     }
 
@@ -196,7 +196,7 @@ fn log_in(
         let has_logged_in = environment_login::log_in(session, presentation)?;
         // Tell `kmu run` if the command depends on this login, which the real tool wouldn't do.
         if has_logged_in && input.needs_login() {
-            journal::forgive_convenience(super::NAME, presentation, Difference::AutomaticLogin);
+            journal::note_convenience(super::NAME, presentation, Difference::AutomaticLogin);
         }
     }
     Ok(None)

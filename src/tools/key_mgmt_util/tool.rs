@@ -142,7 +142,7 @@ impl Tool for KeyMgmtUtil {
 
         if outcome == LineOutcome::Exit && words[0].as_str() == "quit" {
             // Tell `kmu run` that the real tool has only `exit`.
-            journal::forgive(super::NAME, Difference::Quit);
+            journal::note_difference(super::NAME, Difference::Quit);
         }
         printer.finish(words.first(), outcome, console);
         outcome

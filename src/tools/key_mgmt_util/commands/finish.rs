@@ -3,7 +3,7 @@
 
 use super::new_key_flags::{ATTEST, MINIMUM_SERVERS, TIMEOUT};
 use super::prelude::*;
-use crate::shell::journal::forgive;
+use crate::shell::journal::note_difference;
 use crate::tools::key_mgmt_util::NAME;
 use crate::tools::key_mgmt_util::reply::{KeyCreated, PairAlgorithm, Polled, PolledKey};
 use kmu_cluster_setup::run::journal::Difference;
@@ -176,7 +176,7 @@ fn poll_until_replicated(
         if timeout.is_some_and(|timeout| elapsed_seconds > timeout) {
             if requested_timeout(arguments).is_none() {
                 // Tell `kmu run` that the real tool would have waited forever.
-                forgive(NAME, Difference::EndlessWait);
+                note_difference(NAME, Difference::EndlessWait);
             }
             break;
         }

@@ -3,7 +3,7 @@
 use super::prelude::*;
 use super::{key_flags, output_file};
 use crate::files::write_file::Readers;
-use crate::shell::journal::forgive;
+use crate::shell::journal::note_difference;
 use crate::tools::key_mgmt_util::NAME;
 use kmu_cluster_setup::run::journal::{self, Difference};
 use kmu_hsm::attribute::Attribute;
@@ -153,8 +153,8 @@ fn run_sign(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
 fn note_differences(context: &mut Context<'_>, key: Handle) {
     match curve_support(context, key) {
         CurveSupport::NotEc => {}
-        CurveSupport::Supported => forgive(NAME, Difference::UnpaddedSignature),
-        CurveSupport::Unsupported => forgive(NAME, Difference::Curve),
+        CurveSupport::Supported => note_difference(NAME, Difference::UnpaddedSignature),
+        CurveSupport::Unsupported => note_difference(NAME, Difference::Curve),
     }
 }
 
@@ -199,7 +199,7 @@ fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<Return
     let was_checked = answer.value.is_some();
     if was_checked && journal::is_kept() && curve_support(context, key) == CurveSupport::Unsupported
     {
-        forgive(NAME, Difference::VerificationCurve);
+        note_difference(NAME, Difference::VerificationCurve);
     }
     context.end(&Reply::Verified(answer))
 }
