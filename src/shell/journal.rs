@@ -77,11 +77,10 @@ pub fn begin(tool: &str, arguments: impl FnOnce() -> Option<Vec<Argument>>) {
     }
 }
 
-/// Notes the result of a command. `is_unmet` is true if its key is on fewer HSMs than `-min_srv`.
-pub fn end(tool: &str, outcome: LineOutcome, is_unmet: bool) {
+/// Notes the result of a command.
+pub fn end(tool: &str, outcome: LineOutcome) {
     journal::end_call(tool, || match outcome {
         LineOutcome::Ran(code) if !code.is_success() => CallResult::Code(code.0),
-        LineOutcome::Ran(_) if is_unmet => CallResult::TooFewHsms,
         LineOutcome::Ran(_) => CallResult::Ok,
         LineOutcome::Nothing => CallResult::Skipped,
         LineOutcome::Refused => CallResult::Rejected,
@@ -90,10 +89,15 @@ pub fn end(tool: &str, outcome: LineOutcome, is_unmet: bool) {
     });
 }
 
+/// Like [`end`], for a command that succeeded but left its key on fewer HSMs than `-min_srv`.
+pub fn end_with_too_few_hsms(tool: &str) {
+    journal::end_call(tool, || CallResult::TooFewHsms);
+}
+
 /// Notes a command that `tool` refused without running it.
 pub fn reject(tool: &str, arguments: Vec<Argument>) {
     begin(tool, || Some(arguments));
-    end(tool, LineOutcome::Refused, false);
+    end(tool, LineOutcome::Refused);
 }
 
 /// A file's name as a word of a command.

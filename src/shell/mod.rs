@@ -48,7 +48,7 @@ pub use stdio::{
 
 use console::{LineSource, ShellConsole};
 use input::line::Line;
-use input::words::Word;
+use input::words::{Quoting, Word};
 use keys::KeysCommand;
 use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_hsm::key::Key;
@@ -323,11 +323,7 @@ impl Shell {
 
         match input::words::split(line) {
             Ok(words) if words.is_empty() => Ok(LineOutcome::Nothing),
-            Ok(words) => {
-                // Only an opening quote can make a word differ from what was typed.
-                let has_quotes = line.split(' ').any(|word| word.starts_with(['"', '\'']));
-                self.run_split(&words, has_quotes)
-            }
+            Ok(words) => self.run_split(&words, Quoting::of(line)),
             Err(reason) => self.reject_line(&reason.to_string()),
         }
     }
@@ -350,8 +346,8 @@ impl Shell {
     }
 
     /// Runs a command that has been split into words, and notes it in the journal and the
-    /// recording. `has_quotes` says whether a word was quoted, which the real tools don't support.
-    fn run_split(&mut self, words: &[Word], has_quotes: bool) -> io::Result<LineOutcome> {
+    /// recording.
+    fn run_split(&mut self, words: &[Word], quoting: Quoting) -> io::Result<LineOutcome> {
         if let Some(remark) = input::typography::remark(words, || self.tool.secrecy(words)) {
             self.console.warn(&remark);
         }
@@ -360,7 +356,7 @@ impl Shell {
             self.console.line.command = self.tool.command_name(words);
         }
 
-        let outcome = self.run_journaled(words, has_quotes);
+        let outcome = self.run_journaled(words, quoting);
         if outcome == LineOutcome::Refused
             && let Some(hint) = inspect::program_hint(words)
         {
@@ -382,16 +378,19 @@ impl Shell {
     }
 
     /// Passes a command to the tool, and notes its start and its result in the journal.
-    fn run_journaled(&mut self, words: &[Word], has_quotes: bool) -> LineOutcome {
+    fn run_journaled(&mut self, words: &[Word], quoting: Quoting) -> LineOutcome {
         let tool_name = self.tool.name();
         journal::begin(tool_name, || self.tool.journaled(words));
-        if has_quotes {
+        if quoting == Quoting::Quoted {
             journal::note_difference(tool_name, Difference::Quotes);
         }
 
         let outcome = self.tool.run(words, &mut self.console);
-        let missed_requirement = self.console.line.unmet.is_some();
-        journal::end(tool_name, outcome, missed_requirement);
+        if outcome == LineOutcome::Ran(ReturnCode::SUCCESS) && self.console.line.unmet.is_some() {
+            journal::end_with_too_few_hsms(tool_name);
+        } else {
+            journal::end(tool_name, outcome);
+        }
         outcome
     }
 

@@ -4,7 +4,7 @@ use std::io;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
-use super::input::words::{self, Word};
+use super::input::words::{self, Quoting, Word};
 use super::presentation::Stream;
 use super::tool::{Console, LineOutcome, Notice};
 use super::{Ended, Hint, Shell, journal};
@@ -78,8 +78,7 @@ impl Shell {
     /// Records and runs a command that is already split into arguments.
     fn run_words(&mut self, words: &[Word]) -> io::Result<LineOutcome> {
         self.console.record_command(&words::join(words), &*self.tool)?;
-        let has_quotes = false;
-        self.run_split(words, has_quotes)
+        self.run_split(words, Quoting::Unquoted)
     }
 }
 

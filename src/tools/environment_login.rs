@@ -110,7 +110,7 @@ pub fn login_request(name: &str) -> RequestInfo<'_> {
 /// Logs a crypto user in to a session of `tool`.
 pub fn send_login(session: &mut Session, tool: &str, name: &str, password: &str) -> Status {
     let answer = session.begin(login_request(name)).log_in(LoginType::CryptoUser, name, password);
-    journal::end(tool, LineOutcome::Ran(answer.status.code), false);
+    journal::end(tool, LineOutcome::Ran(answer.status.code));
     session.wipe_traces();
     answer.status
 }

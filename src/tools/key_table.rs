@@ -100,7 +100,7 @@ impl Row {
             owner: user_name(index.owner, users),
             shared_with: index.shared_with.iter().map(|id| user_name(*id, users)).collect(),
             extractable: key.map(|key| key.booleans.has(Attribute::Extractable)),
-            storage: if is_session_key { Storage::Session } else { Storage::Token },
+            storage: Storage::session_if(is_session_key),
             m_value: key.map(|key| key.m_value),
         }
     }
@@ -133,6 +133,10 @@ impl From<KeySize> for Value {
 }
 
 impl Storage {
+    pub(super) fn session_if(is_session_key: bool) -> Self {
+        if is_session_key { Self::Session } else { Self::Token }
+    }
+
     fn name(self) -> &'static str {
         match self {
             Self::Token => "token",

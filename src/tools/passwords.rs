@@ -87,24 +87,32 @@ pub fn masked_comment(text: &str) -> String {
     masked(text, Source::Typed)
 }
 
+/// What a tool's syntax says about a command line as a whole.
+#[derive(Clone, Copy)]
+pub struct ParsedCommand {
+    pub takes_password: bool,
+    pub is_rejected: bool,
+}
+
 /// Marks more words as suspect if a command line is malformed, because a tool's syntax then says
 /// little about them. That is so if the tool rejects it, or if it has [joined](is_joined) words.
 pub fn with_malformed_words(
     words: &[Word],
     mut secrecy: Vec<Secrecy>,
-    takes_password: bool,
-    is_rejected: bool,
+    command: ParsedCommand,
 ) -> Vec<Secrecy> {
     let first_joined =
         (0..words.len()).find(|at| secrecy[*at] == Secrecy::Plain && is_joined(&words[*at]));
-    let is_malformed = is_rejected || first_joined.is_some();
+    let is_malformed = command.is_rejected || first_joined.is_some();
     if !is_malformed {
         return secrecy;
     }
 
     // Suspect the arguments from a joined word on, and those after a name such as `loginHSM`.
     let first_after_name = first_argument_after_name(words);
-    if takes_password && let Some(first) = first_joined {
+    if command.takes_password
+        && let Some(first) = first_joined
+    {
         // The command's own name stays visible.
         let first_argument = first.max(1);
         mark_as_suspect(&mut secrecy[first_argument..words.len()]);

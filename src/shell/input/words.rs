@@ -20,6 +20,21 @@ pub enum SplitError {
     TooManyWords,
 }
 
+/// Whether a line has a quoted word, which the real tools don't support.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Quoting {
+    Quoted,
+    Unquoted,
+}
+
+impl Quoting {
+    pub fn of(line: &str) -> Self {
+        // Only an opening quote can make a word differ from what was typed.
+        let has_quotes = line.split(' ').any(|word| word.starts_with(['"', '\'']));
+        if has_quotes { Self::Quoted } else { Self::Unquoted }
+    }
+}
+
 /// Splits a line at runs of spaces; tabs don't separate words. A single or double quote at the
 /// start of a word quotes everything up to the matching quote. Anywhere else, a quote is literal.
 ///

@@ -7,6 +7,7 @@ use super::attributes::{self, Attributes};
 use super::context::Context;
 use super::response::{Failure, reference};
 use crate::shell::presentation::Persona;
+use crate::tools::key_table::Storage;
 use kmu_client::MIN_HSMS;
 use kmu_cluster_setup::run::journal::Cause;
 use kmu_hsm::attribute::Attribute;
@@ -249,8 +250,7 @@ impl Context<'_> {
         let answer = request.find_key_page(&search.request, range.clone());
         let Some(candidates) = answer.value else { return Err(answer.status.into()) };
         // A search needs as many HSMs as a token key does.
-        let is_token_key = true;
-        self.check_enough_hsms(is_token_key, &answer.status, unavailable)?;
+        self.check_enough_hsms(Storage::Token, &answer.status, unavailable)?;
 
         // A key reference is the only candidate. The search then just checked the cluster's state.
         let (handles, total) = match filter.reference {
@@ -308,7 +308,7 @@ impl Context<'_> {
         let answer = self.connection.session().begin_without_fault().describe_key(handle);
         let status = answer.status.clone();
         let key = answer.into_result()?;
-        self.check_enough_hsms(key.token, &status, || {
+        self.check_enough_hsms(Storage::session_if(!key.token), &status, || {
             format!(
                 "Key {handle} does not meet the availability requirements - The key must be \
                  available on at least {MIN_HSMS} HSMs before being used."
@@ -373,22 +373,22 @@ impl Context<'_> {
     /// the check.
     fn check_enough_hsms(
         &self,
-        is_token_key: bool,
+        storage: Storage,
         status: &Status,
         reason: impl FnOnce() -> String,
     ) -> Result<(), Failure> {
         let advice =
             "to disable this check, set key_availability_check = false in the cluster file";
-        let checked = self.connection.client.check_availability(is_token_key, status);
+        let checked = self.connection.client.check_availability(storage == Storage::Token, status);
         checked.map_err(|_| Failure::with_advice(reason(), advice))
     }
 
     /// Applies the key availability check before a key is created. Session keys are exempt.
-    pub fn check_availability(&mut self, is_session_key: bool) -> Result<(), Failure> {
+    pub fn check_availability(&mut self, storage: Storage) -> Result<(), Failure> {
         let status =
             self.connection.session().begin_without_fault().find_key(&empty_search()).status;
         match status.code {
-            ReturnCode::SUCCESS => self.check_enough_hsms(!is_session_key, &status, unavailable),
+            ReturnCode::SUCCESS => self.check_enough_hsms(storage, &status, unavailable),
             _ => Err(status.into()),
         }
     }

@@ -103,8 +103,7 @@ fn note_result(ended: Ended) {
         Ended::Normally => LineOutcome::Ran(ReturnCode::SUCCESS),
         _ => LineOutcome::Refused,
     };
-    let is_min_srv_unmet = false;
-    journal::end(NAME, outcome, is_min_srv_unmet);
+    journal::end(NAME, outcome);
 }
 
 /// The tool's parsed command line.

@@ -6,7 +6,7 @@ use super::commands::prompt_commands;
 use super::completion::{command_of, option_of, takes_several};
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
-use crate::tools::passwords::with_malformed_words;
+use crate::tools::passwords::{ParsedCommand, with_malformed_words};
 
 const SECRET: [&str; 2] = ["password", "change-password"];
 
@@ -28,8 +28,8 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     classes.extend(argument_secrecy(command, arguments));
 
     let takes_password = command.get_arguments().any(is_secret);
-    let is_rejected = false;
-    Some(with_malformed_words(words, classes, takes_password, is_rejected))
+    let parsed = ParsedCommand { takes_password, is_rejected: false };
+    Some(with_malformed_words(words, classes, parsed))
 }
 
 /// Classifies the words after the name of `command`.

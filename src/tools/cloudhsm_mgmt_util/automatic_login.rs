@@ -26,8 +26,7 @@ pub fn log_in(
 
     log_in_with(documented, presentation, |name, password| {
         let status = send_to_each(servers, name, password);
-        let is_min_srv_unmet = false;
-        journal::end(super::NAME, LineOutcome::Ran(status.code), is_min_srv_unmet);
+        journal::end(super::NAME, LineOutcome::Ran(status.code));
         status
     })
 }

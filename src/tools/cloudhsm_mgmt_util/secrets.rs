@@ -5,7 +5,7 @@ use super::commands::{Lookup, find, login_type};
 use super::parameter::ValueKind;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
-use crate::tools::passwords::with_malformed_words;
+use crate::tools::passwords::{ParsedCommand, with_malformed_words};
 
 /// Classifies each word as a password (`Secret`), a possible password in the wrong position
 /// (`Suspect`) or neither (`Plain`). Returns `None` if the line isn't a command.
@@ -18,14 +18,14 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
         Lookup::Command(command) => {
             classes.extend(argument_secrecy(command, arguments));
             let is_rejected = !command.accepts(arguments);
-            Some(with_malformed_words(words, classes, command.takes_password(), is_rejected))
+            let parsed = ParsedCommand { takes_password: command.takes_password(), is_rejected };
+            Some(with_malformed_words(words, classes, parsed))
         }
         Lookup::Help => {
             // `help` takes one command name. Any further words could include a password.
             classes.extend((0..arguments.len()).map(|at| Secrecy::suspect_if(at > 0)));
-            let takes_password = false;
-            let is_rejected = false;
-            Some(with_malformed_words(words, classes, takes_password, is_rejected))
+            let parsed = ParsedCommand { takes_password: false, is_rejected: false };
+            Some(with_malformed_words(words, classes, parsed))
         }
         _ => None,
     }

@@ -4,7 +4,7 @@ use super::commands::{self, COMMANDS};
 use super::language::{AnyFlag, Argument, Command, Declaration, ValueHint};
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
-use crate::tools::passwords::with_malformed_words;
+use crate::tools::passwords::{ParsedCommand, with_malformed_words};
 use kmu_hsm::user::PASSWORD_LENGTH;
 
 /// The switch that prompts for the password.
@@ -32,7 +32,8 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     }
 
     let is_rejected = arguments.iter().any(|argument| argument.flag.is_none());
-    Some(with_malformed_words(words, secrecy, command.takes_secret(), is_rejected))
+    let parsed = ParsedCommand { takes_password: command.takes_secret(), is_rejected };
+    Some(with_malformed_words(words, secrecy, parsed))
 }
 
 /// Whether the words after the name of `command` could include a password.

@@ -100,9 +100,8 @@ fn log_in_with_variables(
 
 /// Parses `text`, the value of an environment `variable`, as a role.
 fn parse_role(variable: &str, text: &str) -> Result<Role, Failure> {
-    let ignore_case = false;
-    if let Ok(role) = Role::from_str(text, ignore_case) {
-        return Ok(role);
+    if let Some(role) = Role::value_variants().iter().find(|role| role.name() == text) {
+        return Ok(*role);
     }
 
     // The text holds a password if the role and PIN were swapped, so keep it out of the journal.

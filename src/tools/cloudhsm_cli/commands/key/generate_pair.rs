@@ -4,6 +4,7 @@ use super::require_approvals;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::DescribedKey;
 use crate::tools::cloudhsm_cli::new_key::template;
+use crate::tools::key_table::Storage;
 use kmu_hsm::crypto::curve::{self, Curve};
 use kmu_hsm::crypto::ml_dsa::ParameterSet;
 use kmu_hsm::key::Class;
@@ -151,7 +152,7 @@ impl NewPair {
     fn templates(&self, context: &mut Context<'_>) -> Result<PairTemplates, Failure> {
         let mut public = template(Class::Public, &self.public_label, &self.public_attributes)?;
         let mut private = template(Class::Private, &self.private_label, &self.private_attributes)?;
-        context.check_availability(self.session)?;
+        context.check_availability(Storage::session_if(self.session))?;
 
         public.token = !self.session;
         private.token = !self.session;

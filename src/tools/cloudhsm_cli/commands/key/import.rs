@@ -3,6 +3,7 @@
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::OneKey;
 use crate::tools::cloudhsm_cli::new_key::template;
+use crate::tools::key_table::Storage;
 use kmu_hsm::KeyMaterial;
 use kmu_hsm::crypto::asymmetric::Algorithm;
 use kmu_hsm::key::Class;
@@ -56,8 +57,7 @@ impl Import {
             )));
         }
         context.connection.client.check_public(&key)?;
-        let is_session_key = false;
-        context.check_availability(is_session_key)?;
+        context.check_availability(Storage::Token)?;
 
         let mut request = context.begin(Operation::Create);
         let handle = request.create_object(KeyMaterial::Public(key), &template).into_result()?;

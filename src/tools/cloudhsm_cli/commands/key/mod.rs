@@ -15,6 +15,7 @@ mod wrap;
 use super::prelude::*;
 use super::replicate::ReplicateKey;
 use crate::tools::cloudhsm_cli::new_key::template;
+use crate::tools::key_table::Storage;
 use kmu_hsm::KeyTemplate;
 use kmu_hsm::key::Class;
 
@@ -132,7 +133,7 @@ fn require_approvals(
 impl NewSecretKey {
     fn template(&self, context: &mut Context<'_>, class: Class) -> Result<KeyTemplate, Failure> {
         let mut template = template(class, &self.label, &self.attributes)?;
-        context.check_availability(self.session)?;
+        context.check_availability(Storage::session_if(self.session))?;
 
         template.token = !self.session;
         template.shared_with = context.user_ids(&self.share_crypto_users)?;
