@@ -4,7 +4,8 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::key_state::{Attributes, ID, LABEL, id_text};
+use super::key_state::{Attributes, ID, LABEL};
+use crate::tools::key_table::id_text;
 use kmu_hsm::attribute::{Attribute, AttributeNumber};
 use kmu_hsm::inventory::Entry;
 use kmu_hsm::store::UserRow;

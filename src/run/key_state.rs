@@ -3,9 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::hexadecimal;
 use crate::tools::key_table::Row;
-use kmu_client::needs_escaping;
 use kmu_hsm::attribute::{ATTRIBUTES, Attribute, AttributeValue};
 use kmu_hsm::key::{Class, Key};
 use kmu_hsm::store::KeyRow;
@@ -115,14 +113,6 @@ impl Attributes {
         let names: BTreeSet<_> = self.0.keys().chain(other.0.keys()).map(String::as_str).collect();
         let differing = names.into_iter().filter(|name| self.0.get(*name) != other.0.get(*name));
         differing.collect::<Vec<_>>().join(", ")
-    }
-}
-
-/// An ID as it is if it is printable text, and otherwise in hexadecimal.
-pub fn id_text(id: &[u8]) -> String {
-    match str::from_utf8(id) {
-        Ok(text) if !text.contains(needs_escaping) => text.to_owned(),
-        _ => format!("0x{}", hexadecimal::encode(id)),
     }
 }
 

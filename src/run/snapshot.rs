@@ -9,11 +9,11 @@ use serde::Serialize;
 
 use super::Error;
 use super::item::{Item, OnlyOn};
-use super::key_state::{KeyName, KeyState, id_text};
+use super::key_state::{KeyName, KeyState};
 use crate::administration;
 use crate::tools::environment_login::known_credentials;
 use crate::tools::greeting::DocumentedPasswords;
-use crate::tools::key_table::{KeyTable, Layout, Row};
+use crate::tools::key_table::{KeyTable, Layout, Row, id_text};
 use kmu_hsm::settings::Settings;
 use kmu_hsm::store::{KeyFilter, Location, Store, UserRow, View, known_to};
 use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};

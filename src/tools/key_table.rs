@@ -3,7 +3,9 @@
 use serde_json::Value;
 use unicode_width::UnicodeWidthStr;
 
+use crate::hexadecimal;
 use crate::shell::output::escape::escape_controls;
+use kmu_client::needs_escaping;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::curve::{CURVES, ED25519};
 use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
@@ -226,6 +228,14 @@ pub fn cells(line: &str) -> impl Iterator<Item = &str> {
 /// Whether a line is the header of a [`Layout::Full`] table.
 pub fn is_header(line: &str) -> bool {
     cells(line).eq(COLUMNS.iter().map(|column| column.title))
+}
+
+/// An ID as it is if it is printable text, and otherwise in hexadecimal.
+pub(crate) fn id_text(id: &[u8]) -> String {
+    match str::from_utf8(id) {
+        Ok(text) if !text.contains(needs_escaping) => text.to_owned(),
+        _ => format!("0x{}", hexadecimal::encode(id)),
+    }
 }
 
 fn plain_text(value: &Value) -> String {

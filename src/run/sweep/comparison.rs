@@ -8,8 +8,9 @@ use std::path::{Path, PathBuf};
 use super::options::Varying;
 use super::outcome::{Damage, RunOutcome};
 use crate::run::item::Item;
-use crate::run::key_state::{Attributes, ID, KeyState, LABEL, id_text};
+use crate::run::key_state::{Attributes, ID, KeyState, LABEL};
 use crate::run::snapshot::Snapshot;
+use crate::tools::key_table::id_text;
 
 #[derive(Clone, Copy)]
 pub struct Comparison<'a> {

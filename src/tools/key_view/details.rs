@@ -47,7 +47,7 @@ fn attributes(shown: &ShownKey, numbering: Numbering) -> Vec<(&'static str, Stri
         ("type", format!("{} {} key", row.class(), row.key_type)),
         size_attribute(row.size),
         ("label", or_none(row.label.clone())),
-        ("ID", shown.id().unwrap_or_else(|| or_none(row.id.clone()))),
+        ("ID", or_none(row.id.clone())),
         ("owner", row.owner.clone()),
         ("shared with", or_none(row.shared_with.join(", "))),
     ];

@@ -150,8 +150,8 @@ fn notes(shown: &ShownKey) -> Vec<String> {
     } else if !row.shared_with.is_empty() {
         notes.push(format!("shared with {}", row.shared_with.join(" and ")));
     }
-    if let Some(id) = shown.id() {
-        notes.push(format!("ID {id}"));
+    if !row.id.is_empty() {
+        notes.push(format!("ID {}", row.id));
     }
     notes
 }

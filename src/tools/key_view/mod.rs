@@ -7,8 +7,7 @@ mod list;
 mod text;
 
 use super::error_hints;
-use super::key_table::Row;
-use crate::hexadecimal;
+use super::key_table::{Row, id_text};
 use crate::shell::output::wrap::Window;
 use kmu_hsm::key::Key;
 use kmu_hsm::names::Handle;
@@ -87,18 +86,6 @@ impl Numbering {
     }
 }
 
-impl ShownKey {
-    /// The key's ID as text, or in hexadecimal if it is binary. `None` if it is empty or unknown.
-    fn id(&self) -> Option<String> {
-        let bytes = self.key.as_ref()?.id.as_bytes();
-        match str::from_utf8(bytes) {
-            Ok("") => None,
-            Ok(text) if !text.contains(char::is_control) => Some(text.to_owned()),
-            _ => Some(format!("0x{}", hexadecimal::encode(bytes))),
-        }
-    }
-}
-
 /// Returns the keys whose number or label is `wanted`.
 fn matching_keys(session: &Session, wanted: &str) -> Result<Vec<ShownKey>, Status> {
     if let Some(handle) = parse_handle(wanted) {
@@ -136,7 +123,8 @@ fn read_keys(session: &Session, label: Option<&str>) -> Result<Vec<ShownKey>, St
 
     let mut keys = Vec::new();
     for stored in stored_keys {
-        let row = Row::new(&stored.index, stored.key.as_ref(), &users);
+        let row =
+            Row::new(&stored.index, stored.key.as_ref(), &users).with_id(id_text(&stored.index.id));
         let is_owned =
             session.user().is_some_and(|(_, name)| name.eq_ignore_ascii_case(&row.owner));
         keys.push(ShownKey { row, key: stored.key, is_owned });

@@ -76,6 +76,19 @@ proptest! {
     }
 
     #[test]
+    fn both_views_print_the_id(mut key in any_key(), id in "[a-z鍵]{1,40}") {
+        key.row.id.clone_from(&id);
+        key.key.clone_from(&AES_KEY.key);
+        let keys = [key];
+        let window = Window { columns: usize::MAX, rows: usize::MAX };
+
+        let list = list::lines(&keys, Numbering::Handles, window);
+        prop_assert!(list[1].ends_with(&format!(" ID {id}")), "{list:?}");
+        let details = details::lines(&keys, Numbering::Handles, window.columns);
+        prop_assert!(details.contains(&format!("ID           {id}")), "{details:?}");
+    }
+
+    #[test]
     fn wrapping_loses_only_spaces(value in "[a-z鍵 ]{0,200}", columns in 0..80usize) {
         let wrapped = text::wrap(&value, columns).concat();
         prop_assert_eq!(wrapped.replace(' ', ""), value.replace(' ', ""));
