@@ -8,6 +8,7 @@ use super::commands::{Command, command_of, prompt_commands};
 use super::response::Failure;
 use super::{completion, invalid_values, journal, secrecy, usage_errors};
 use crate::shell::completion::Completer;
+use crate::shell::input::filters::rejoin_quoted_filters;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::{self, Word};
 use crate::shell::output::messages::without_passwords;
@@ -153,32 +154,6 @@ fn strip_cluster_prompt(line: &str) -> Option<&str> {
     let (prompt, rest) = line.split_once(" > ")?;
     let is_prompt = prompt.contains('@') && !prompt.contains(char::is_whitespace);
     if is_prompt { Some(rest) } else { None }
-}
-
-/// Rejoins filters such as `attr.label="my key"` that were split at a space inside the quotes.
-/// Lines are split as in the SDK 3 tools, which only recognize quotes around whole words.
-fn rejoin_quoted_filters(words: &[Word]) -> Vec<String> {
-    let mut joined: Vec<String> = Vec::new();
-    for word in words {
-        match joined.last_mut() {
-            Some(filter) if is_unclosed_filter(filter) => {
-                filter.push(' ');
-                filter.push_str(word);
-            }
-            _ => joined.push(word.to_string()),
-        }
-    }
-    joined
-}
-
-/// Whether `word` is a filter whose value lacks its closing quote, such as `attr.label="my`.
-fn is_unclosed_filter(word: &str) -> bool {
-    let Some(condition) = word.strip_prefix("attr.") else { return false };
-    let Some((_, value)) = condition.split_once('=') else { return false };
-    match value.chars().next() {
-        Some(quote @ ('"' | '\'')) => !value[1..].ends_with(quote),
-        _ => false,
-    }
 }
 
 impl Tool for CloudhsmCli {
