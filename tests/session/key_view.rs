@@ -66,11 +66,28 @@ fn small_window_shows_the_newest_keys_with_shortened_cells() {
     let pty = &mut open(&scratch, &["--login"], KEY_MGMT_UTIL);
     answer(pty, &format!("genSymKey -t 31 -s 32 -l {} -sess -nex", "鍵".repeat(20)));
     let expected = "\
-handle  key             label              notes
-8       secret AES 128  hers               owned by alice
-9       secret AES 256  鍵鍵鍵鍵鍵鍵鍵鍵…  session key, non…
+handle  key             label                              …
+8       secret AES 128  hers                               …
+9       secret AES 256  鍵鍵鍵鍵鍵鍵鍵鍵…鍵鍵鍵鍵鍵鍵鍵鍵  …
 … and 2 more; type keys LABEL to see an older key";
     assert_eq!(answer(pty.resize(7, 60), "keys"), expected);
+}
+
+#[test]
+fn notes_are_shortened_before_dated_labels() {
+    let scratch = Scratch::new();
+    let pty = &mut open(&scratch, &["--login"], KEY_MGMT_UTIL);
+    for date in ["2026-12", "2027-01"] {
+        answer(pty, &format!("genECCKeyPair -i 2 -l payments-api-jwt-signing-{date} -nex -u 4"));
+    }
+
+    let expected = "\
+handle  key                    label                             notes
+6       public EC prime256v1   payments-api-jwt-signing-2026-12
+7       private EC prime256v1  payments-api-jwt-signing-2026-12  non-extractabl…
+8       public EC prime256v1   payments-api-jwt-signing-2027-01
+9       private EC prime256v1  payments-api-jwt-signing-2027-01  non-extractabl…";
+    assert_eq!(answer(pty, "keys"), expected);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The list that `keys` shows, with one line per key.
 
-use super::{Numbering, ShownKey, text};
+use super::text::{self, Cut};
+use super::{Numbering, ShownKey};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::wrap::Window;
 use crate::tools::key_table::{KeySize, Row, Storage};
@@ -13,8 +14,11 @@ const GAP: &str = "  ";
 /// the next prompt with the empty line before it.
 const RESERVED_ROWS: usize = 5;
 
-/// Labels and notes are shortened to this width before the `key` column is.
-const MIN_TEXT_WIDTH: usize = 12;
+/// A label that is any shorter says too little, so the `key` column is shortened instead.
+const MIN_LABEL_WIDTH: usize = 12;
+
+/// The width of `…`, which is all that remains of a fully shortened cell.
+const MARK_WIDTH: usize = 1;
 
 struct Table {
     number: Column,
@@ -61,42 +65,36 @@ fn fitted_table(keys: &[ShownKey], numbering: Numbering, max_width: usize) -> Ta
 }
 
 impl Table {
-    fn columns(&self) -> [&Column; 4] {
-        [&self.number, &self.kind, &self.label, &self.notes]
-    }
-
     fn width(&self) -> usize {
-        let widths = self.columns().map(|column| column.width);
+        let widths = [self.number.width, self.kind.width, self.label.width, self.notes.width];
         widths.iter().sum::<usize>() + GAP.len() * (widths.len() - 1)
     }
 
-    /// Narrows the widest columns until the table fits. A key's number is never shortened.
+    /// Narrows the columns until the table fits. People choose a key by its label, so a label stays
+    /// whole if it fits beside the number, the kind and `…`. A number is never shortened.
     fn shrink_to(&mut self, max_width: usize) {
-        while self.width() > max_width {
-            let column = self.column_to_narrow();
-            if column.width == 1 {
-                // No column can get any narrower.
-                return;
-            }
-            column.width -= 1;
+        let mut excess = self.width().saturating_sub(max_width);
+        if excess > 0 && self.notes.cells[1..].iter().all(String::is_empty) {
+            // A shortened title would suggest that there are notes to see.
+            self.notes.cells[0].clear();
         }
-    }
 
-    /// The wider of the labels and the notes. Once both are short, `kind` is a candidate too.
-    fn column_to_narrow(&mut self) -> &mut Column {
-        let text_width = self.label.width.max(self.notes.width);
-        if text_width <= MIN_TEXT_WIDTH && self.kind.width > text_width {
-            &mut self.kind
-        } else if self.label.width > self.notes.width {
-            &mut self.label
-        } else {
-            &mut self.notes
-        }
+        excess -= self.notes.narrow(excess, MARK_WIDTH);
+        excess -= self.label.narrow(excess, MIN_LABEL_WIDTH);
+        excess -= self.kind.narrow(excess, MARK_WIDTH);
+        self.label.narrow(excess, MARK_WIDTH);
     }
 
     /// Formats a line of the table. Line 0 has the titles.
     fn line(&self, index: usize) -> String {
-        let cells = self.columns().map(|column| text::cell(&column.cells[index], column.width));
+        let cell = |column: &Column, cut| text::cell(&column.cells[index], column.width, cut);
+        let cells = [
+            cell(&self.number, Cut::End),
+            cell(&self.kind, Cut::End),
+            // Labels often differ only in a date or a version at the end.
+            cell(&self.label, Cut::Middle),
+            cell(&self.notes, Cut::End),
+        ];
         cells.join(GAP).trim_end().to_owned()
     }
 }
@@ -108,6 +106,13 @@ impl Column {
 
         let width = cells.iter().map(|cell| text::width(cell)).max().unwrap_or_default();
         Self { cells, width }
+    }
+
+    /// Reduces the width by up to `excess`, but not below `min_width`. Returns the reduction.
+    fn narrow(&mut self, excess: usize, min_width: usize) -> usize {
+        let reduction = excess.min(self.width.saturating_sub(min_width));
+        self.width -= reduction;
+        reduction
     }
 }
 

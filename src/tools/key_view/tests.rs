@@ -1,4 +1,4 @@
-//! Checks that both views fit the window, whatever the keys are.
+//! Checks that both views fit the window and keep what matters, whatever the keys are.
 
 use std::sync::LazyLock;
 
@@ -7,6 +7,7 @@ use proptest::sample::select;
 use unicode_width::UnicodeWidthStr;
 
 use super::*;
+use crate::shell::output::escape::escape_controls;
 use crate::tools::key_table::{KeySize, Storage};
 use kmu_hsm::clock::Clock;
 use kmu_hsm::key::Class;
@@ -76,6 +77,38 @@ proptest! {
     }
 
     #[test]
+    fn label_is_whole_if_it_fits_beside_the_handle_the_key_and_a_mark(
+        keys in prop::collection::vec(any_key(), 1..8),
+        spare_columns in 0..3usize,
+    ) {
+        let list = |columns| list::lines(&keys, Numbering::Handles, Window { columns, rows: 24 });
+        let unshortened = list(usize::MAX);
+        let label_start = unshortened[0].find("label").unwrap();
+
+        for (index, key) in keys.iter().enumerate() {
+            let label = escape_controls(&key.row.label);
+            let columns = label_start + text::width(&label) + "  …".width() + spare_columns;
+            let line = &list(columns)[index + 1];
+            prop_assert!(line.contains(label.trim_end()), "{line}");
+        }
+    }
+
+    #[test]
+    fn long_label_keeps_both_ends_and_the_key_stays_whole(
+        mut key in any_key(),
+        middle in "[a-z鍵]{100}",
+        columns in 60..100usize,
+    ) {
+        key.row.label = format!("start{middle}-2027");
+        key.row.size = Some(KeySize::Curve("prime256v1"));
+        key.row.handle = Handle(7);
+
+        let line = &list::lines(&[key], Numbering::References, Window { columns, rows: 24 })[1];
+        prop_assert!(line.contains("prime256v1  start"), "{line}");
+        prop_assert!(line.trim_end_matches([' ', '…']).ends_with("-2027"), "{line}");
+    }
+
+    #[test]
     fn both_views_print_the_id(mut key in any_key(), id in "[a-z鍵]{1,40}") {
         key.row.id.clone_from(&id);
         key.key.clone_from(&AES_KEY.key);
@@ -99,5 +132,5 @@ proptest! {
 fn tiny_window_still_shows_the_handle() {
     let keys = std::slice::from_ref(&*AES_KEY);
     let lines = list::lines(keys, Numbering::Handles, Window { columns: 1, rows: 1 });
-    assert_eq!(lines, ["handle  …  …  …", "6       …"]);
+    assert_eq!(lines, ["handle  …  …", "6       …"]);
 }

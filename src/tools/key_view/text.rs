@@ -5,6 +5,13 @@ use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::wrap::fill;
 
+/// The part of a text that `…` replaces if the text is too wide.
+#[derive(Clone, Copy)]
+pub enum Cut {
+    Middle,
+    End,
+}
+
 /// The number of columns that `text` may take. Some terminals draw a sequence of emoji as one
 /// picture and others draw each part, so this allows for whichever is wider.
 pub fn width(text: &str) -> usize {
@@ -13,10 +20,15 @@ pub fn width(text: &str) -> usize {
 }
 
 /// Makes `text` exactly `columns` wide, by padding it or by shortening it with `…`.
-pub fn cell(text: &str, columns: usize) -> String {
+pub fn cell(text: &str, columns: usize, cut: Cut) -> String {
     let mut cell = text.to_owned();
     if width(text) > columns {
-        cell = format!("{}…", fitting_prefix(text, columns.saturating_sub(1)));
+        let room = columns.saturating_sub(1);
+        let end = match cut {
+            Cut::Middle => fitting_suffix(text, room.div_ceil(2)),
+            Cut::End => "",
+        };
+        cell = format!("{}…{end}", fitting_prefix(text, room - width(end)));
     }
 
     let padding = columns.saturating_sub(width(&cell));
@@ -56,4 +68,14 @@ fn fitting_prefix(text: &str, columns: usize) -> &str {
         }
     }
     text
+}
+
+/// The longest end of `text` that fits in `columns`, and doesn't start with a combining mark.
+fn fitting_suffix(text: &str, columns: usize) -> &str {
+    for (start, character) in text.char_indices() {
+        if character.width() != Some(0) && width(&text[start..]) <= columns {
+            return &text[start..];
+        }
+    }
+    ""
 }
