@@ -6,6 +6,7 @@
 use std::io::{self, Write};
 
 use super::completion::{Choice, Completer, Expected, NextWord};
+use super::input::filters::rejoin_quoted_filters;
 use super::input::words::{self, Word};
 use super::output::wrap::{Window, fit};
 use super::presentation::Presentation;
@@ -15,14 +16,16 @@ use crate::files::blocking::Blocking;
 pub const NAME: &str = "keys";
 
 const HELP: &str = "\
-keys         List your keys, and those that are shared with you.
-keys LABEL   Show the keys with this label in full. Quote any spaces.
-keys HANDLE  Show the key with this handle or key reference in full.
+keys              List your keys, and those that are shared with you.
+keys LABEL        Show the keys with this label in full. Quote any spaces.
+keys CLASS@LABEL  Show only the private, public or secret keys among them.
+keys HANDLE       Show the key with this handle or key reference in full.
+keys TEXT         List the keys whose labels contain this text.
 ";
 
 pub(super) enum KeysCommand {
     List,
-    /// Shows the keys with this handle or label.
+    /// Shows the keys with this handle, name or label, or searches the labels for it.
     Show(Word),
     Help,
 }
@@ -35,12 +38,16 @@ impl KeysCommand {
         }
 
         let words = words::split(line).ok()?;
-        let words: Vec<_> = words.iter().map(|word| word.as_str()).collect();
-        match words[..] {
-            [NAME] => Some(Self::List),
-            [NAME, key] if !asks_for_help(key) => Some(Self::Show(Word::new(key.to_owned()))),
-            [NAME, ..] | ["help", NAME] => Some(Self::Help),
-            _ => None,
+        let arguments = match &words[..] {
+            [name, arguments @ ..] if **name == NAME => rejoin_quoted_filters(arguments),
+            [name, topic] if **name == "help" && **topic == NAME => return Some(Self::Help),
+            _ => return None,
+        };
+
+        match &arguments[..] {
+            [] => Some(Self::List),
+            [key] if !asks_for_help(key) => Some(Self::Show(Word::new(key.clone()))),
+            _ => Some(Self::Help),
         }
     }
 

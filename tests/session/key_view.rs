@@ -1,7 +1,7 @@
 //! Tests the `keys` command of the interactive prompts.
 
-use crate::support::Scratch;
 use crate::support::pty::Pty;
+use crate::support::{Finished, Scratch};
 
 /// A tool's arguments and its prompt.
 type Tool = (&'static [&'static str], &'static str);
@@ -69,7 +69,7 @@ fn small_window_shows_the_newest_keys_with_shortened_cells() {
 handle  key             label                              …
 8       secret AES 128  hers                               …
 9       secret AES 256  鍵鍵鍵鍵鍵鍵鍵鍵…鍵鍵鍵鍵鍵鍵鍵鍵  …
-… and 2 more; type keys LABEL to see an older key";
+… and 2 more; search with keys TEXT, or list all: $ keys";
     assert_eq!(answer(pty.resize(7, 60), "keys"), expected);
 }
 
@@ -122,6 +122,78 @@ check value  0x66e94b";
 
     answer(pty, "genSymKey -t 31 -s 16 -l 99 -u 4 -m_value 2");
     assert!(answer(pty, "keys 99").contains("\nquorum       2 approvals to use it"));
+}
+
+#[test]
+fn keys_accepts_the_names_and_filters_that_commands_do() {
+    let scratch = with_a_pair();
+    let script = "genSymKey -t 31 -s 16 -l 'my key'\ngenSymKey -t 31 -s 16 -l public@tutorial\n";
+    scratch.run(&["--login", "--strict"], script).succeeded();
+
+    for tool in [KEY_MGMT_UTIL, MGMT_UTIL, CLI] {
+        let pty = &mut open(&scratch, &["--login"], tool);
+        for (name, handles) in [
+            ("private@tutorial", &[7][..]),
+            ("public@tutorial", &[9, 6]),
+            ("'secret@my key'", &[8]),
+            ("attr.label=tutorial", &[6, 7]),
+            ("attr.label=\"tutorial\"", &[6, 7]),
+            ("attr.label=\"my key\"", &[8]),
+            ("attr.label='my key'", &[8]),
+            ("key-reference=\"0x8\"", &[8]),
+        ] {
+            let keys: Vec<_> =
+                handles.iter().map(|key| answer(pty, &format!("keys {key}"))).collect();
+            assert_eq!(answer(pty, &format!("keys {name}")), keys.join("\n\n"), "{name}");
+        }
+    }
+}
+
+#[test]
+fn only_a_bare_word_without_an_exact_match_searches_the_labels() {
+    let scratch = with_a_pair();
+    let pty = &mut open(&scratch, &["--login"], KEY_MGMT_UTIL);
+    answer(pty, "genSymKey -t 31 -s 16 -l tutorial-2027");
+    assert!(!answer(pty, "keys tutorial").contains("2027"));
+
+    let found = "\
+No exact match. These labels contain \"al-20\":
+handle  key             label          notes
+8       secret AES 128  tutorial-2027";
+    for (wanted, expected) in [
+        ("al-20", found),
+        ("other", "None of your keys has a label that contains \"other\"."),
+        ("2027", "None of your keys has the handle or label \"2027\"."),
+        ("@tut", "None of your keys has the label \"tut\"."),
+        ("attr.label=tut", "None of your keys has the label \"tut\"."),
+        ("secret@tutorial", "None of your secret keys has the label \"tutorial\"."),
+    ] {
+        assert_eq!(answer(pty, &format!("keys {wanted}")), expected);
+    }
+}
+
+#[test]
+fn long_list_fits_the_screen_and_names_a_command_that_lists_all_keys() {
+    let scratch = Scratch::new();
+    scratch.link("kmu");
+    let options = ["--login", "--state", "my state"];
+    scratch.run(&options, "genSymKey -t 31 -s 16 -l payments\n".repeat(30)).succeeded();
+
+    for tool in [KEY_MGMT_UTIL, MGMT_UTIL, CLI] {
+        let pty = &mut open(&scratch, &options, tool);
+        for line in ["keys", "keys pay"] {
+            let list = answer(pty, line);
+            assert!(list.lines().count() <= 21, "{list}");
+
+            let command = list.split_once("list all:").unwrap().1.trim();
+            let all = if tool == MGMT_UTIL {
+                Finished(scratch.shell(&format!("./{command}"))).succeeded()
+            } else {
+                answer(pty, command)
+            };
+            assert_eq!(all.matches("payments").count(), 30, "{all}");
+        }
+    }
 }
 
 #[test]

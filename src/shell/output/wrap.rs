@@ -4,6 +4,9 @@ use std::os::fd::AsFd;
 
 use unicode_width::UnicodeWidthStr;
 
+/// The most room that a tab takes.
+const TAB: &str = "        ";
+
 /// The size of a terminal, in characters.
 #[derive(Clone, Copy, Debug)]
 pub struct Window {
@@ -19,6 +22,17 @@ impl Window {
             _ => usize::MAX,
         };
         Self { columns: window_width(stream).unwrap_or(usize::MAX), rows }
+    }
+
+    /// The number of rows that `text` takes, given that the terminal wraps long lines.
+    pub(crate) fn rows_for(self, text: &str) -> usize {
+        let widths = text.lines().map(|line| line.replace('\t', TAB).width());
+        widths.map(|width| width.div_ceil(self.columns).max(1)).sum()
+    }
+
+    /// The part of the window that remains beside `text`.
+    pub(crate) fn without(self, text: &str) -> Self {
+        Self { rows: self.rows.saturating_sub(self.rows_for(text)), ..self }
     }
 }
 
@@ -79,7 +93,7 @@ pub fn fit(text: &str, width: usize) -> String {
 fn fit_line(line: &str, width: usize) -> String {
     const COLUMN_GAP: &str = "  ";
 
-    let expanded = line.replace('\t', "        ");
+    let expanded = line.replace('\t', TAB);
     if expanded.width() <= width {
         return line.to_owned();
     }

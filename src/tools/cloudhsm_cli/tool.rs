@@ -17,9 +17,9 @@ use crate::shell::output::workflow_commands::escape_commands;
 use crate::shell::output::wrap::Window;
 use crate::shell::presentation::Persona;
 use crate::shell::tool::{AfterPrompt, Console, LineOutcome, Tool};
-use crate::tools::command_finder::CommandFinder;
+use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::completion_source::CompletionSource;
-use crate::tools::key_view::{self, Numbering};
+use crate::tools::key_view;
 use crate::tools::passwords;
 use kmu_client::Client;
 use kmu_cluster_setup::run::journal::{Argument, note_message};
@@ -285,7 +285,7 @@ impl Tool for CloudhsmCli {
     }
 
     fn key_view(&mut self, key: Option<&str>, window: Window) -> String {
-        key_view::render(self.clusters.current_mut().session(), key, Numbering::References, window)
+        key_view::render(self.clusters.current_mut().session(), key, ToolKind::CloudhsmCli, window)
     }
 
     fn key_labels(&self) -> Vec<String> {

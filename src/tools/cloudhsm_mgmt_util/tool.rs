@@ -24,9 +24,9 @@ use crate::shell::output::wrap::Window;
 use crate::shell::tool::{
     AfterPrompt, COMMENT_HINT, Console, FileArgument, LineOutcome, Tool, asks_for_help,
 };
-use crate::tools::command_finder::CommandFinder;
+use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::completion_source::CompletionSource;
-use crate::tools::key_view::{self, Numbering};
+use crate::tools::key_view;
 use crate::tools::passwords;
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::fault::RequestInfo;
@@ -334,7 +334,12 @@ impl Tool for CloudhsmMgmtUtil {
 
     fn key_view(&mut self, key: Option<&str>, window: Window) -> String {
         let server = self.current_server();
-        key_view::render(&mut self.servers.list[server].session, key, Numbering::Handles, window)
+        key_view::render(
+            &mut self.servers.list[server].session,
+            key,
+            ToolKind::CloudhsmMgmtUtil,
+            window,
+        )
     }
 
     fn key_labels(&self) -> Vec<String> {

@@ -24,9 +24,9 @@ use crate::shell::output::progress::ProgressHook;
 use crate::shell::output::wrap::Window;
 use crate::shell::presentation::Format;
 use crate::shell::tool::{AfterPrompt, Console, FileArgument, LineOutcome, Notice, Tool};
-use crate::tools::command_finder::CommandFinder;
+use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::completion_source::CompletionSource;
-use crate::tools::key_view::{self, Numbering};
+use crate::tools::key_view;
 use crate::tools::passwords;
 use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_hsm::Session;
@@ -224,7 +224,7 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn key_view(&mut self, key: Option<&str>, window: Window) -> String {
-        key_view::render(&mut self.session, key, Numbering::Handles, window)
+        key_view::render(&mut self.session, key, ToolKind::KeyMgmtUtil, window)
     }
 
     fn key_labels(&self) -> Vec<String> {

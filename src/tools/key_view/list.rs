@@ -4,15 +4,17 @@ use super::text::{self, Cut};
 use super::{Numbering, ShownKey};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::wrap::Window;
+use crate::tools::command_finder::ToolKind;
 use crate::tools::key_table::{KeySize, Row, Storage};
+use kmu_cluster_setup::suggestion;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::token::Service;
 
 const GAP: &str = "  ";
 
-/// The rows of the screen that hold no key: the command, the titles, the count of older keys, and
-/// the next prompt with the empty line before it.
-const RESERVED_ROWS: usize = 5;
+/// The rows of the screen that hold no key: the command, the titles, and the next prompt with the
+/// empty line before it.
+const RESERVED_ROWS: usize = 4;
 
 /// A label that is any shorter says too little, so the `key` column is shortened instead.
 const MIN_LABEL_WIDTH: usize = 12;
@@ -34,18 +36,40 @@ struct Column {
 }
 
 /// Lists as many of the newest `keys` as fit in `window`.
-pub fn lines(keys: &[ShownKey], numbering: Numbering, window: Window) -> Vec<String> {
-    let max_keys = window.rows.saturating_sub(RESERVED_ROWS).max(1);
+pub fn lines(keys: &[ShownKey], tool: ToolKind, window: Window) -> Vec<String> {
+    let longest_footer = footer(keys.len(), tool, window.columns).join("\n");
+    let max_keys = window.without(&longest_footer).rows.saturating_sub(RESERVED_ROWS).max(1);
     let (older, newest) = keys.split_at(keys.len().saturating_sub(max_keys));
 
-    let table = fitted_table(newest, numbering, window.columns);
+    let table = fitted_table(newest, Numbering::of(tool), window.columns);
 
     // Line 0 has the titles, and one line per key follows.
     let mut lines: Vec<_> = (0..=newest.len()).map(|index| table.line(index)).collect();
     if !older.is_empty() {
-        let footer = format!("… and {} more; type keys LABEL to see an older key", older.len());
-        lines.extend(text::wrap(&footer, window.columns));
+        lines.extend(footer(older.len(), tool, window.columns));
     }
+    lines
+}
+
+/// Says how to see the `hidden` keys. The command is never wrapped, so that it can be copied.
+fn footer(hidden: usize, tool: ToolKind, columns: usize) -> Vec<String> {
+    let advice = format!("… and {hidden} more; search with keys TEXT, or list all:");
+    let command = match tool {
+        ToolKind::KeyMgmtUtil => String::from("$ keys"),
+        // This tool has no command that lists keys for a crypto user.
+        ToolKind::CloudhsmMgmtUtil => {
+            escape_controls(&format!("{} cluster keys", suggestion::kmu()))
+        }
+        // Without the option, it stops after ten keys.
+        ToolKind::CloudhsmCli => String::from("key list --max-items 999999"),
+    };
+
+    let line = format!("{advice} {command}");
+    if text::width(&line) <= columns {
+        return vec![line];
+    }
+    let mut lines = text::wrap(&advice, columns);
+    lines.push(format!("  {command}"));
     lines
 }
 

@@ -6,7 +6,10 @@ mod details;
 mod list;
 mod text;
 
+use super::cloudhsm_cli::attributes;
+use super::command_finder::ToolKind;
 use super::error_hints;
+use super::key_mgmt_util::language::KeyName;
 use super::key_table::{Row, id_text};
 use crate::shell::output::wrap::Window;
 use kmu_hsm::key::Key;
@@ -32,26 +35,30 @@ struct ShownKey {
     is_owned: bool,
 }
 
-/// Lists the user's keys, or shows those whose number or label is `wanted` in full. No line is
-/// wider than `window`.
+/// What the argument of `keys` selects, besides the keys that have exactly that label.
+#[derive(Clone, Copy)]
+enum Selector<'a> {
+    Number(Handle),
+    /// A label as the tools' commands take it: `@LABEL`, `CLASS@LABEL` or `attr.label=LABEL`.
+    Name(KeyName<'a>),
+    /// Any other word. If no key has it as its label, it is searched for.
+    Text,
+}
+
+/// Lists the user's keys, or shows those that `wanted` selects, at the prompt of `tool`.
 pub fn render(
     session: &mut Session,
     wanted: Option<&str>,
-    numbering: Numbering,
+    tool: ToolKind,
     window: Window,
 ) -> String {
-    let keys = match wanted {
-        Some(wanted) => matching_keys(session, wanted),
-        None => read_keys(session, None),
+    let lines = match wanted {
+        Some(wanted) => show_selected(session, wanted, tool, window),
+        None => list_all(session, tool, window),
     };
     session.wipe_traces();
 
-    let lines = match keys {
-        Err(status) => text::wrap(&failure(&status), window.columns),
-        Ok(keys) if keys.is_empty() => text::wrap(&no_keys(wanted, numbering), window.columns),
-        Ok(keys) if wanted.is_some() => details::lines(&keys, numbering, window.columns),
-        Ok(keys) => list::lines(&keys, numbering, window),
-    };
+    let lines = lines.unwrap_or_else(|status| text::wrap(&failure(&status), window.columns));
     lines.join("\n") + "\n"
 }
 
@@ -62,6 +69,13 @@ pub fn labels(session: &Session) -> Vec<String> {
 }
 
 impl Numbering {
+    fn of(tool: ToolKind) -> Self {
+        match tool {
+            ToolKind::KeyMgmtUtil | ToolKind::CloudhsmMgmtUtil => Self::Handles,
+            ToolKind::CloudhsmCli => Self::References,
+        }
+    }
+
     fn title(self) -> &'static str {
         match self {
             Self::Handles => "handle",
@@ -86,29 +100,96 @@ impl Numbering {
     }
 }
 
-/// Returns the keys whose number or label is `wanted`.
-fn matching_keys(session: &Session, wanted: &str) -> Result<Vec<ShownKey>, Status> {
-    if let Some(handle) = parse_handle(wanted) {
-        let mut keys = read_keys(session, None)?;
-        keys.retain(|key| key.row.handle == handle || key.row.label == wanted);
-        return Ok(keys);
-    }
+impl<'a> Selector<'a> {
+    fn parse(word: &'a str) -> Self {
+        let number = match attributes::pair(word) {
+            Some(("attr.label", label)) => return Self::Name(KeyName { class: None, label }),
+            Some(("key-reference", number)) => number,
+            _ => word,
+        };
 
-    let keys = read_keys(session, Some(wanted))?;
-    if keys.is_empty() {
-        // Other commands take a label with one of these prefixes, so people type them here too.
-        for prefix in ["@", "attr.label="] {
-            if let Some(label) = wanted.strip_prefix(prefix) {
-                return read_keys(session, Some(label));
-            }
+        if let Some(handle) = parse_handle(number) {
+            Self::Number(handle)
+        } else if let Some(name) = KeyName::parse(word) {
+            Self::Name(name)
+        } else {
+            Self::Text
         }
     }
-    Ok(keys)
 }
 
-/// Parses `7`, `0x7` or `key-reference=0x7`.
+fn list_all(session: &Session, tool: ToolKind, window: Window) -> Result<Vec<String>, Status> {
+    let keys = read_keys(session, None)?;
+    if keys.is_empty() {
+        return Ok(text::wrap("You have no keys yet.", window.columns));
+    }
+    Ok(list::lines(&keys, tool, window))
+}
+
+/// Shows the keys that `wanted` selects in full. If there are none, searches or says so.
+fn show_selected(
+    session: &Session,
+    wanted: &str,
+    tool: ToolKind,
+    window: Window,
+) -> Result<Vec<String>, Status> {
+    let numbering = Numbering::of(tool);
+    let selector = Selector::parse(wanted);
+
+    // A label may look like a number or a name. Show both meanings rather than guess.
+    let mut keys = read_keys(session, Some(wanted))?;
+    match selector {
+        Selector::Number(handle) => {
+            let all = read_keys(session, None)?.into_iter();
+            keys.extend(all.filter(|key| key.row.handle == handle && key.row.label != wanted));
+        }
+        Selector::Name(KeyName { class, label }) => {
+            let labeled = read_keys(session, Some(label))?.into_iter();
+            keys.extend(labeled.filter(|key| class.is_none() || key.row.class == class));
+        }
+        Selector::Text => {}
+    }
+    if !keys.is_empty() {
+        return Ok(details::lines(&keys, numbering, window.columns));
+    }
+
+    let message = match selector {
+        Selector::Number(_) => {
+            format!("None of your keys has the {} or label \"{wanted}\".", numbering.title())
+        }
+        Selector::Name(KeyName { class: Some(class), label }) => {
+            format!("None of your {class} keys has the label \"{label}\".")
+        }
+        Selector::Name(KeyName { class: None, label }) => {
+            format!("None of your keys has the label \"{label}\".")
+        }
+        Selector::Text => return search(session, wanted, tool, window),
+    };
+    Ok(text::wrap(&message, window.columns))
+}
+
+/// Lists the keys whose labels contain `part`, under a line that says so.
+fn search(
+    session: &Session,
+    part: &str,
+    tool: ToolKind,
+    window: Window,
+) -> Result<Vec<String>, Status> {
+    let mut keys = read_keys(session, None)?;
+    keys.retain(|key| key.row.label.contains(part));
+    if keys.is_empty() {
+        let message = format!("None of your keys has a label that contains \"{part}\".");
+        return Ok(text::wrap(&message, window.columns));
+    }
+
+    let heading = format!("No exact match. These labels contain \"{part}\":");
+    let mut lines = text::wrap(&heading, window.columns);
+    lines.extend(list::lines(&keys, tool, window.without(&lines.join("\n"))));
+    Ok(lines)
+}
+
+/// Parses `7` or `0x7`.
 fn parse_handle(word: &str) -> Option<Handle> {
-    let word = word.strip_prefix("key-reference=").unwrap_or(word);
     let number = match word.strip_prefix("0x") {
         Some(digits) => u64::from_str_radix(digits, 16),
         None => word.parse(),
@@ -130,15 +211,6 @@ fn read_keys(session: &Session, label: Option<&str>) -> Result<Vec<ShownKey>, St
         keys.push(ShownKey { row, key: stored.key, is_owned });
     }
     Ok(keys)
-}
-
-fn no_keys(wanted: Option<&str>, numbering: Numbering) -> String {
-    match wanted {
-        Some(wanted) => {
-            format!("None of your keys has the {} or label \"{wanted}\".", numbering.title())
-        }
-        None => String::from("You have no keys yet."),
-    }
 }
 
 fn failure(status: &Status) -> String {

@@ -59,18 +59,18 @@ proptest! {
     #[test]
     fn no_line_is_wider_than_the_window(
         keys in prop::collection::vec(any_key(), 1..8),
-        numbering in select(vec![Numbering::Handles, Numbering::References]),
+        tool in select(vec![ToolKind::KeyMgmtUtil, ToolKind::CloudhsmCli]),
         columns in 60..160usize,
-        rows in 6..14usize,
+        rows in 7..14usize,
     ) {
-        let list = list::lines(&keys, numbering, Window { columns, rows });
+        let list = list::lines(&keys, tool, Window { columns, rows });
         // The command and the next prompt take three rows.
         prop_assert!(list.len() + 3 <= rows);
         let newest = keys.last().unwrap().row.handle;
         let mut numbers = list.iter().filter_map(|line| parse_handle(line.split(' ').next()?));
         prop_assert_eq!(numbers.next_back(), Some(newest));
 
-        for line in list.iter().chain(&details::lines(&keys, numbering, columns)) {
+        for line in list.iter().chain(&details::lines(&keys, Numbering::of(tool), columns)) {
             prop_assert!(line.width() <= columns, "{line}");
             prop_assert!(!line.contains(char::is_control), "{line:?}");
         }
@@ -81,7 +81,8 @@ proptest! {
         keys in prop::collection::vec(any_key(), 1..8),
         spare_columns in 0..3usize,
     ) {
-        let list = |columns| list::lines(&keys, Numbering::Handles, Window { columns, rows: 24 });
+        let tool = ToolKind::KeyMgmtUtil;
+        let list = |columns| list::lines(&keys, tool, Window { columns, rows: 24 });
         let unshortened = list(usize::MAX);
         let label_start = unshortened[0].find("label").unwrap();
 
@@ -103,7 +104,7 @@ proptest! {
         key.row.size = Some(KeySize::Curve("prime256v1"));
         key.row.handle = Handle(7);
 
-        let line = &list::lines(&[key], Numbering::References, Window { columns, rows: 24 })[1];
+        let line = &list::lines(&[key], ToolKind::CloudhsmCli, Window { columns, rows: 24 })[1];
         prop_assert!(line.contains("prime256v1  start"), "{line}");
         prop_assert!(line.trim_end_matches([' ', '…']).ends_with("-2027"), "{line}");
     }
@@ -115,7 +116,7 @@ proptest! {
         let keys = [key];
         let window = Window { columns: usize::MAX, rows: usize::MAX };
 
-        let list = list::lines(&keys, Numbering::Handles, window);
+        let list = list::lines(&keys, ToolKind::KeyMgmtUtil, window);
         prop_assert!(list[1].ends_with(&format!(" ID {id}")), "{list:?}");
         let details = details::lines(&keys, Numbering::Handles, window.columns);
         prop_assert!(details.contains(&format!("ID           {id}")), "{details:?}");
@@ -131,6 +132,6 @@ proptest! {
 #[test]
 fn tiny_window_still_shows_the_handle() {
     let keys = std::slice::from_ref(&*AES_KEY);
-    let lines = list::lines(keys, Numbering::Handles, Window { columns: 1, rows: 1 });
+    let lines = list::lines(keys, ToolKind::KeyMgmtUtil, Window { columns: 1, rows: 1 });
     assert_eq!(lines, ["handle  …  …", "6       …"]);
 }
