@@ -8,9 +8,10 @@ use std::io::{self, Write};
 use super::completion::{Choice, Completer, Expected, NextWord};
 use super::input::filters::rejoin_quoted_filters;
 use super::input::words::{self, Word};
+use super::inspect;
 use super::output::wrap::{Window, fit};
 use super::presentation::Presentation;
-use super::tool::{Tool, asks_for_help};
+use super::tool::{Console, Tool, asks_for_help};
 use crate::files::blocking::Blocking;
 
 pub const NAME: &str = "keys";
@@ -51,8 +52,9 @@ impl KeysCommand {
         }
     }
 
-    pub fn run(self, tool: &mut dyn Tool) {
-        let window = Window::of(io::stderr());
+    pub fn run(self, tool: &mut dyn Tool, console: &mut dyn Console) {
+        let note = if console.recorder().is_some() { Some(recording_note(tool)) } else { None };
+        let window = Window::of(io::stderr()).without(note.unwrap_or_default());
         let text = match self {
             Self::List => tool.key_view(None, window),
             Self::Show(key) => tool.key_view(Some(&key), window),
@@ -61,6 +63,9 @@ impl KeysCommand {
 
         // There is nowhere left to report a failed write to standard error.
         let _ = Blocking(io::stderr()).write_all(text.as_bytes());
+        if let Some(note) = note {
+            console.warn(note);
+        }
     }
 }
 
@@ -73,6 +78,16 @@ pub(super) fn completer(tool: &dyn Tool, presentation: Presentation) -> Complete
 
     let labels = tool.key_labels();
     Box::new(move |words| next_word(words, &tool_completer, &labels))
+}
+
+/// Says that a recording omits `keys`, and where `$ keys` works instead.
+fn recording_note(tool: &dyn Tool) -> &'static str {
+    let inspection = [inspect::PREFIX, NAME].map(|word| Word::new(word.to_owned()));
+    if tool.command_name(&inspection).is_some() {
+        "keys isn't recorded; only $ keys is saved"
+    } else {
+        "keys isn't recorded; only $ keys in key_mgmt_util is saved"
+    }
 }
 
 /// Extends the tool's completion with the `keys` command, which takes one of `labels`.

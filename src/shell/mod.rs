@@ -312,7 +312,7 @@ impl Shell {
     fn run_text(&mut self, line: &str) -> io::Result<LineOutcome> {
         // kmu answers `keys` itself, and keeps it out of the recording.
         if let Some(command) = KeysCommand::parse(line, &*self.tool, self.options.presentation) {
-            command.run(&mut *self.tool);
+            command.run(&mut *self.tool, &mut self.console);
             return Ok(LineOutcome::Nothing);
         }
 

@@ -238,6 +238,21 @@ fn keys_sends_no_request_is_not_recorded_and_never_fails() {
 }
 
 #[test]
+fn keys_says_that_a_recording_omits_it() {
+    let scratch = with_a_pair();
+    for (tool, file, note) in [
+        (KEY_MGMT_UTIL, "a", "kmu: keys isn't recorded; only $ keys is saved"),
+        (MGMT_UTIL, "b", "kmu: keys isn't recorded; only $ keys in key_mgmt_util is saved"),
+    ] {
+        let plain = &mut open(&scratch, &["--login"], tool);
+        let recording = &mut open(&scratch, &["--login", "record", file], tool);
+        for line in ["keys", "keys 7"] {
+            assert_eq!(answer(recording, line), format!("{}\n{note}", answer(plain, line)));
+        }
+    }
+}
+
+#[test]
 fn keys_writes_to_standard_error() {
     let scratch = with_a_pair();
     let mut shell = scratch.program("sh");
