@@ -30,12 +30,33 @@ fn word_or_synonym_lists_the_commands_that_it_starts() {
         (MGMT_UTIL, "users", "listUsers"),
         (CLI, "users", "user list"),
         (CLI, "ls", "key list or user list"),
+        (CLI, "get", "cluster mtls get-enforcement"),
         (CLI, "share", "key share"),
         (CLI, "remove", "key delete or user delete"),
     ] {
         let expected = format!("unknown command {word:?}; did you mean {commands}?");
         assert_eq!(hint(&scratch, tool, word), expected);
         assert_eq!(hint(&scratch, tool, &format!("help {word}")), expected);
+    }
+}
+
+#[test]
+fn mistyped_help_exit_or_quit_is_corrected_in_the_current_tool() {
+    let scratch = Scratch::new();
+    for tool in ["", MGMT_UTIL, CLI] {
+        let arguments: Vec<_> = tool.split_whitespace().collect();
+        for (meant, lines) in [
+            ("help", ["Help", "HELP", "Hel"]),
+            ("exit", ["Exit", "EXIT", "Exi"]),
+            ("quit", ["Quit", "QUIT", "Qui"]),
+        ] {
+            for line in lines {
+                let finished = scratch.run(&arguments, line);
+                let shown = finished.stdout() + &finished.stderr();
+                assert!(shown.contains(&format!("did you mean {meant}?")), "{tool}: {shown}");
+                assert!(!shown.contains("open that tool"), "{tool}: {shown}");
+            }
+        }
     }
 }
 

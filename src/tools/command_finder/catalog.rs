@@ -10,6 +10,9 @@ pub enum ToolKind {
     CloudhsmCli,
 }
 
+/// The commands that work in every tool, whether or not its command table has them.
+pub const COMMON_COMMANDS: [&str; 3] = ["exit", "help", "quit"];
+
 /// The `cloudhsm_mgmt_util` commands that a logged-in crypto user can't run.
 const MGMT_UTIL_DENIED: [&str; 13] = [
     "approveToken", "createUser", "deleteUser", "findAllKeys", "getMValue", "getToken",
@@ -64,7 +67,12 @@ impl ToolKind {
         names.retain(|name| {
             name == word || starts_like(name.rsplit(' ').next().unwrap_or(name), word)
         });
-        names.sort_by_key(|name| name.to_lowercase());
+
+        // Deeply nested commands are rarely meant, so list them only if nothing else matches.
+        let is_shallow = |name: &String| name.split(' ').count() <= 2;
+        if names.iter().any(is_shallow) {
+            names.retain(is_shallow);
+        }
         names
     }
 
@@ -88,17 +96,21 @@ impl ToolKind {
     }
 
     fn commands(self) -> Vec<String> {
-        match self {
+        let mut names = match self {
             Self::KeyMgmtUtil => {
-                let names = key_mgmt_util::commands::COMMANDS.iter().map(|command| command.name());
-                names.chain(["exit", "help"]).map(str::to_owned).collect()
+                let commands = key_mgmt_util::commands::COMMANDS.iter();
+                commands.map(|command| command.name().to_owned()).collect()
             }
             Self::CloudhsmMgmtUtil => {
                 let commands = cloudhsm_mgmt_util::commands::COMMANDS.iter();
                 commands.map(|command| command.name.to_owned()).collect()
             }
-            Self::CloudhsmCli => cli_commands(),
-        }
+            Self::CloudhsmCli => cli_commands(&cloudhsm_cli::commands::prompt_commands()),
+        };
+        names.extend(COMMON_COMMANDS.map(str::to_owned));
+        names.sort_by_key(|name| name.to_lowercase());
+        names.dedup();
+        names
     }
 }
 
@@ -115,13 +127,13 @@ pub fn cli_equivalents(sdk_3_commands: &[String]) -> Vec<String> {
     equivalents
 }
 
-/// The first two levels of `cloudhsm-cli`'s commands, such as `key` and `key list`.
-fn cli_commands() -> Vec<String> {
+/// The `cloudhsm-cli` commands below `parent` at every level, such as `key` and `key list`.
+fn cli_commands(parent: &clap::Command) -> Vec<String> {
     let mut names = Vec::new();
-    for group in cloudhsm_cli::commands::prompt_commands().get_subcommands() {
-        names.push(group.get_name().to_owned());
-        for command in group.get_subcommands() {
-            names.push(format!("{} {}", group.get_name(), command.get_name()));
+    for command in parent.get_subcommands() {
+        names.push(command.get_name().to_owned());
+        for subcommand in cli_commands(command) {
+            names.push(format!("{} {subcommand}", command.get_name()));
         }
     }
     names

@@ -47,7 +47,7 @@ impl CommandFinder {
         let words = words.strip_prefix(&["help"]).unwrap_or(&words);
         let (&name, arguments) = words.split_first()?;
         let is_known =
-            matches!(name, "help" | "exit" | "quit") || self.tool.command_in(words).is_some();
+            catalog::COMMON_COMMANDS.contains(&name) || self.tool.command_in(words).is_some();
         if is_known || name.len() < MIN_PREFIX_LENGTH {
             return None;
         }
