@@ -1,6 +1,7 @@
 //! The help table, each command's help, and suggestions for mistyped commands and flags.
 
 use crate::support::Scratch;
+use crate::support::pty::Pty;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 
 /// Commands that `key_mgmt_util`'s `help` lists in addition to those in `COMMANDS`.
@@ -156,4 +157,53 @@ fn ambiguous_or_unrelated_commands_get_no_suggestion() {
 fn typing_only_a_curve_name_gets_a_hint_with_the_correct_syntax() {
     let hints = Scratch::new().run(&["--ephemeral"], "genECCKeyPair p256 -l x").stderr();
     assert!(hints.contains("; did you mean -i 2?\n"), "{hints}");
+}
+
+/// Runs `script` on a terminal of 80 columns, and returns only its standard error.
+fn errors_on_terminal(rows: usize, script: &str) -> String {
+    let scratch = Scratch::new();
+    for name in ["kmu", "key_mgmt_util", "cloudhsm-cli"] {
+        scratch.link(name);
+    }
+    let script = format!("stty rows {rows} cols 80; exec 2> errors; {script}");
+    let mut pty = Pty::spawn(scratch.program("sh").args(["-c", &script]), None);
+    assert!(pty.wait().success(), "{script}");
+    scratch.read("errors")
+}
+
+#[test]
+fn help_that_is_taller_than_the_terminal_is_followed_by_a_synopsis() {
+    let key_pair = "\
+Usage: genECCKeyPair -i <EC curve id> -l <label> [-sess] [-id <key ID>] [-nex]
+  [-u <user-ids>] [-m_value <0..8>] [-attest]
+  [-min_srv <minimum number of servers>] [-timeout <number of seconds>]
+";
+    let key_list = "\
+Usage: key list [--filter <FILTER>] [--max-items <MAX_ITEMS>]
+  [--starting-token <STARTING_TOKEN>] [--verbose]
+";
+    for (script, synopsis) in [
+        ("echo genECCKeyPair -h | ./kmu", key_pair),
+        ("echo help genECCKeyPair | ./kmu", key_pair),
+        ("./kmu genECCKeyPair -h", key_pair),
+        ("./kmu help genECCKeyPair", key_pair),
+        ("echo key list -h | ./kmu cloudhsm-cli interactive", key_list),
+        ("echo help key list | ./kmu cloudhsm-cli interactive", key_list),
+        ("./kmu cloudhsm-cli key list --help", key_list),
+    ] {
+        assert_eq!(errors_on_terminal(20, script), synopsis, "{script}");
+        assert_eq!(errors_on_terminal(200, script), "", "{script}");
+    }
+}
+
+#[test]
+fn no_synopsis_is_printed_in_a_pipe_with_json_or_under_a_real_name() {
+    for script in [
+        "./kmu genECCKeyPair -h | cat",
+        "./kmu --output json genECCKeyPair -h",
+        "./key_mgmt_util singlecmd genECCKeyPair -h",
+        "./cloudhsm-cli key list --help",
+    ] {
+        assert_eq!(errors_on_terminal(10, script), "", "{script}");
+    }
 }

@@ -137,6 +137,11 @@ pub fn exit_with(error: &clap::Error) -> ! {
 
 /// Like [`exit_with`], but exits with `status`.
 pub fn exit_with_status(error: &clap::Error, status: i32) -> ! {
+    std::process::exit(print_clap_message(error, status))
+}
+
+/// Prints clap's help or usage error. Returns `status`, or a failure status if the text is lost.
+pub(crate) fn print_clap_message(error: &clap::Error, status: i32) -> i32 {
     let text = error.to_string();
     let safe_text = escape_commands(&without_passwords(&text));
     let printed = if safe_text == text {
@@ -148,7 +153,7 @@ pub fn exit_with_status(error: &clap::Error, status: i32) -> ! {
 
     // Failing to print the help is an error, unless the pipe was closed (`kmu --help | head`).
     let is_lost = printed.is_err_and(|error| error.kind() != io::ErrorKind::BrokenPipe);
-    std::process::exit(if is_lost { status.max(1) } else { status })
+    if is_lost { status.max(1) } else { status }
 }
 
 /// Prints a warning on standard error. This is meant for kmu's own subcommands. In an emulated

@@ -6,5 +6,6 @@ pub(super) mod hint;
 pub mod messages;
 pub mod progress;
 pub(super) mod standard_output;
+pub(crate) mod synopsis;
 pub(crate) mod workflow_commands;
 pub mod wrap;

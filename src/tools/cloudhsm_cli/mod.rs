@@ -21,6 +21,7 @@ mod response;
 pub mod run;
 mod second_factor;
 mod secrecy;
+mod synopsis;
 pub mod tool;
 mod usage_errors;
 

@@ -12,11 +12,12 @@ use super::commands::{Command, CommandLine, command_of};
 use super::connection::Connection;
 use super::response::Failure;
 use super::secrecy::secrecy;
+use super::synopsis::synopsis;
 use super::tool::CloudhsmCli;
 use super::{NAME, configuration, invalid_values, usage_errors};
 use crate::shell::input::typography;
 use crate::shell::input::words::Word;
-use crate::shell::output::messages::{exit_with, report_error};
+use crate::shell::output::messages::{print_clap_message, report_error};
 use crate::shell::tool::LineOutcome;
 use crate::shell::{Ended, Hint, Presentation, Shell, journal, print, run_standalone};
 use crate::tools::command_finder::{CommandFinder, ToolKind};
@@ -150,7 +151,12 @@ fn exit(start: &Start, words: &[Word], error: &clap::Error) -> ! {
     if error.use_stderr() {
         note_rejection(start, words, error);
     }
-    exit_with(error)
+
+    let status = print_clap_message(error, error.exit_code());
+    if !error.use_stderr() {
+        synopsis(words).print_after(&error.to_string(), start.shell.presentation);
+    }
+    std::process::exit(status)
 }
 
 /// Tells `kmu run` that the command line was rejected.

@@ -6,6 +6,7 @@ use std::io::{self, Write};
 use super::clusters::{ClusterConnections, LoginSource};
 use super::commands::{Command, command_of, prompt_commands};
 use super::response::Failure;
+use super::synopsis::synopsis;
 use super::{completion, invalid_values, journal, secrecy, usage_errors};
 use crate::shell::completion::Completer;
 use crate::shell::input::filters::rejoin_quoted_filters;
@@ -64,7 +65,7 @@ impl CloudhsmCli {
             console.advise(&hint);
             return LineOutcome::Refused;
         }
-        print_help_or_error(error, console)
+        print_help_or_error(words, error, console)
     }
 
     /// Runs a command on cluster `id`, or on the current cluster if `id` is `None`. Returns whether
@@ -130,10 +131,15 @@ fn parse(words: &[Word], client: &Client, persona: Persona) -> Result<ParsedLine
 }
 
 /// Prints clap's help on the console, or its usage error on standard error.
-fn print_help_or_error(error: &clap::Error, console: &mut dyn Console) -> LineOutcome {
+fn print_help_or_error(
+    words: &[Word],
+    error: &clap::Error,
+    console: &mut dyn Console,
+) -> LineOutcome {
     let text = error.to_string();
     if !error.use_stderr() {
         console.print(&text);
+        synopsis(words).print_after(&text, console.presentation());
         return LineOutcome::Helped;
     }
 

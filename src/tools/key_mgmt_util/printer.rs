@@ -70,6 +70,9 @@ impl Printer {
             match reply {
                 Reply::HostWrapped(_) => console.print_secret(&part, &without_key_material(&part)),
                 Reply::HelpTable | Reply::ExtendedHelp(_) => self.print_help(reply, &part, console),
+                Reply::Usage(_, usage) if usage.help_requested => {
+                    self.print_help(reply, &part, console)
+                }
                 // The real tool's message would call the flag missing, which contradicts the hint,
                 // so it's only recorded.
                 Reply::Usage(_, usage) if usage.has_unresolved_name && is_kmu_terminal => {
@@ -86,14 +89,15 @@ impl Printer {
         }
     }
 
-    /// Prints the help in `text`, wrapped to the terminal's width if possible.
+    /// Prints the help in `text`, wrapped to the terminal's width if possible, and a synopsis if
+    /// it doesn't fit on the screen.
     fn print_help(&self, reply: &Reply, text: &str, console: &mut dyn Console) {
-        if let Some(width) = console.width()
-            && let Some(wrapped) = self.output.wrapped_help(reply, width)
-        {
-            console.print_wrapped(&wrapped, text);
-        } else {
-            console.print(text);
+        let wrapped = console.width().and_then(|width| self.output.wrapped_help(reply, width));
+        let shown = wrapped.as_deref().unwrap_or(text);
+        console.print_wrapped(shown, text);
+
+        if let Some(synopsis) = self.output.synopsis(reply) {
+            synopsis.print_after(shown, console.presentation());
         }
     }
 }

@@ -2,7 +2,9 @@
 
 use super::lists;
 use super::templates::Style;
+use crate::shell::output::synopsis::{FlagSyntax, Synopsis};
 use crate::tools::key_mgmt_util::language::{Command, Ending, Group};
+use kmu_hsm::settings::Vendor;
 
 /// Renders the `-h` help for `command`, including any flags specific to `style.vendor`. Tabs in the
 /// syntax lines are replaced with `style.indent`.
@@ -21,6 +23,21 @@ pub fn render(style: Style, command: &Command) -> String {
     let syntax = syntax_lines(style, command);
     let introduction = format!("\n\nDescription\n===========\n{purpose}\n\n{syntax}\n");
     introduction + &flag_descriptions(style, command) + &ending(style, command)
+}
+
+/// Summarizes the flags that `command` has in `vendor`'s client.
+pub fn synopsis(vendor: Vendor, command: &Command) -> Synopsis {
+    let mut flags = Vec::new();
+    for flag in command.flags_of(vendor) {
+        let flag = flag.declaration();
+        flags.push(FlagSyntax {
+            name: flag.name.to_owned(),
+            // The real tool's help has a stray space in `<label >`.
+            placeholder: flag.placeholder.trim().replace(" >", ">"),
+            is_optional: flag.optional,
+        });
+    }
+    Synopsis { command: command.name().to_owned(), flags }
 }
 
 /// Renders the `Where:` section, which describes `-h` and each flag that isn't hidden.

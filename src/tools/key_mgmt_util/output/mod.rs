@@ -23,6 +23,7 @@ pub mod varying;
 use std::ffi::OsStr;
 use std::path::Path;
 
+use crate::shell::output::synopsis::Synopsis;
 use crate::shell::presentation::Format;
 use crate::shell::tool::Notice;
 use crate::tools::key_mgmt_util::commands;
@@ -203,6 +204,16 @@ impl OutputFormat {
             }
             _ => None,
         }
+    }
+
+    /// Summarizes a command's flags, if `reply` is the help that the user requested for it.
+    pub(super) fn synopsis(self, reply: &Reply) -> Option<Synopsis> {
+        let command = match reply {
+            Reply::ExtendedHelp(name) => commands::find(name)?,
+            Reply::Usage(name, usage) if usage.help_requested => commands::find(name)?,
+            _ => return None,
+        };
+        Some(help::synopsis(self.vendor, command))
     }
 
     /// Renders a reply lazily in chunks, so that long output can be streamed.
