@@ -262,3 +262,33 @@ fn passwords_entered_at_prompts_are_left_out_of_a_recording() {
     assert!(!recording.contains("_pwd"), "{recording}");
     assert_eq!(scratch.run(&["replay", "s.txt"], "").stdout(), "ok    s.txt\n");
 }
+
+#[test]
+fn crypto_user_is_told_when_a_command_needs_an_officer() {
+    let scratch = Scratch::new();
+    scratch.run(&["--login"], "genSymKey -t 31 -s 16 -l k\n").succeeded();
+    let errors = |lines: &str| {
+        let finished = scratch.run(&["--login", "cloudhsm_mgmt_util"], lines);
+        assert!(finished.stdout().contains("Invalid User Type"), "{}", finished.stdout());
+        finished.stderr()
+    };
+
+    for lines in [
+        "createUser CU carol carol_pwd\ny",
+        "changePswd CU alice other_pwd\ny",
+        "setAttribute 6 134 1\ny",
+        "deleteUser CU alice",
+        "unlockUser alice",
+        "server 1\nfindAllKeys 3 0",
+    ] {
+        assert!(errors(lines).contains("this needs a crypto officer"), "{lines}");
+    }
+
+    // Here, the invalid type is that of the user in the arguments.
+    for lines in [
+        "shareKey 6 1 1\ny",
+        "logoutHSM\nloginHSM CO admin admin_pwd\ncreateUser AU carol carol_pwd\ny",
+    ] {
+        assert!(!errors(lines).contains("officer"), "{lines}");
+    }
+}

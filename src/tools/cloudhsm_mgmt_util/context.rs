@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use super::OFFICER_COMMANDS;
 use super::parameter::HIDDEN;
 use super::servers::Servers;
 use super::wording::{FAREWELL, INVALID_CHOICE, NO_PASSWORD, PASSWORDS_DIFFER};
@@ -14,6 +15,7 @@ use crate::tools::question::Question;
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::user::UserType;
 use kmu_hsm::{Admitted, Answer, Reason, Status};
 
 /// The commands that change users, which HSMs don't synchronize.
@@ -247,6 +249,15 @@ impl Context<'_> {
         self.console.print_failure(&text);
         if let Some(explanation) = error_hints::explanation(status) {
             self.console.advise(&explanation);
+        } else if status.code == ReturnCode::INVALID_USER_TYPE
+            && may_need_officer(name)
+            && let Some((UserType::CryptoUser, _)) = self.servers.list[number].session.user()
+        {
+            // The tool's message reads as if a user type among the arguments were invalid.
+            self.console.warn(
+                "this needs a crypto officer, but you are logged in as a crypto user; after this \
+                 command, run logoutHSM and then loginHSM CO NAME",
+            );
         }
     }
 
@@ -319,4 +330,10 @@ impl Context<'_> {
             code => code.text(),
         }
     }
+}
+
+/// Whether `command` is reserved for officers, at least with some arguments: a crypto user can't
+/// change another user's password, or mark a key as trusted.
+fn may_need_officer(command: &str) -> bool {
+    OFFICER_COMMANDS.contains(&command) || matches!(command, "changePswd" | "setAttribute")
 }

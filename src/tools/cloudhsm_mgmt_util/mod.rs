@@ -38,3 +38,9 @@ pub const NAMES: [(&str, Wording); 4] = [
 pub fn is_command(word: &str) -> bool {
     matches!(commands::find(word), commands::Lookup::Command(_))
 }
+
+/// The commands that a crypto officer can run, but a crypto user can't.
+pub(super) const OFFICER_COMMANDS: [&str; 12] = [
+    "approveToken", "createUser", "deleteUser", "findAllKeys", "getMValue", "getToken",
+    "listTokens", "registerQuorumPubKey", "setMValue", "storeCert", "syncUser", "unlockUser",
+];

@@ -13,13 +13,6 @@ pub enum ToolKind {
 /// The commands that work in every tool, whether or not its command table has them.
 pub const COMMON_COMMANDS: [&str; 3] = ["exit", "help", "quit"];
 
-/// The `cloudhsm_mgmt_util` commands that a logged-in crypto user can't run.
-const MGMT_UTIL_DENIED: [&str; 13] = [
-    "approveToken", "createUser", "deleteUser", "findAllKeys", "getMValue", "getToken",
-    "listTokens", "loginHSM", "registerQuorumPubKey", "setMValue", "storeCert", "syncUser",
-    "unlockUser",
-];
-
 /// The `cloudhsm-cli` commands that a logged-in crypto user can't run.
 const CLI_DENIED: [&str; 8] = [
     "cluster activate",
@@ -90,7 +83,9 @@ impl ToolKind {
     pub(super) fn allows_crypto_user(self, command: &str) -> bool {
         match self {
             Self::KeyMgmtUtil => command != "loginHSM",
-            Self::CloudhsmMgmtUtil => !MGMT_UTIL_DENIED.contains(&command),
+            Self::CloudhsmMgmtUtil => {
+                command != "loginHSM" && !cloudhsm_mgmt_util::OFFICER_COMMANDS.contains(&command)
+            }
             Self::CloudhsmCli => !CLI_DENIED.contains(&command),
         }
     }
