@@ -146,3 +146,23 @@ fn whitespace_after_a_password_gets_a_warning_in_every_tool() {
         );
     }
 }
+
+#[test]
+fn tab_that_hides_a_flag_gets_a_warning_in_every_tool() {
+    let scratch = Scratch::new();
+    for (tool, line, subject) in [
+        ("", "genSymKey -t 31 -s 32 -l data\t-nex", "the value of -l"),
+        ("", "genSymKey -t 31 -s 32 -l x -id 'a b'\t\t-u\t4", "the value of -id"),
+        ("cloudhsm_mgmt_util", "changePswd CU example_user other_pwd\t-2fa\tf\ny", "word 4"),
+        (
+            "cloudhsm-cli interactive",
+            "key generate-symmetric aes --key-length-bytes 16 --label data\t--session",
+            "the value of --label",
+        ),
+    ] {
+        let arguments = format!("--ephemeral --login {tool}");
+        let finished = scratch.run(&arguments.split_whitespace().collect::<Vec<_>>(), line);
+        let problem = "has a tab that hides the flag after it; use a space instead";
+        assert_eq!(finished.stderr(), format!("kmu: line 1: {subject} {problem}\n"));
+    }
+}

@@ -7,11 +7,11 @@ use super::words::Word;
 use kmu_cluster_setup::typography::{in_line, is_dash, is_invisible, is_quote};
 
 /// Returns a warning about the first word that starts with a curly quote or a typographic dash, or
-/// has an invisible character or trailing whitespace. `secrecy` identifies possible passwords,
-/// which the warning never quotes.
+/// has an invisible character, a tab before a flag, or trailing whitespace. `secrecy` identifies
+/// possible passwords, which the warning never quotes.
 pub fn remark(words: &[Word], secrecy: impl Fn() -> Option<Vec<Secrecy>>) -> Option<String> {
     for (index, word) in words.iter().enumerate() {
-        let Some(problem) = describe(word) else { continue };
+        let Some(problem) = describe(word, index) else { continue };
         return Some(match flag_before(words, index, secrecy) {
             Some(flag) => format!("the value of {flag} {problem}"),
             None => format!("word {} {problem}", index + 1),
@@ -38,7 +38,8 @@ fn flag_before(
 }
 
 /// Describes a typographic character in `word`, as a phrase such as "starts with a curly quote".
-fn describe(word: &str) -> Option<String> {
+/// `index` is the word's position in its line.
+fn describe(word: &str, index: usize) -> Option<String> {
     let first = word.chars().next()?;
     if is_quote(first) {
         return Some(format!("starts with a curly quote ({first}) instead of \""));
@@ -48,6 +49,10 @@ fn describe(word: &str) -> Option<String> {
     }
     if let Some(invisible) = word.chars().find(|character| is_invisible(*character)) {
         return Some(format!("contains an invisible character (U+{:04X})", u32::from(invisible)));
+    }
+    // A tab in the first word makes it an unknown command, which has its own error.
+    if index > 0 && word.contains("\t-") {
+        return Some("has a tab that hides the flag after it; use a space instead".into());
     }
     trailing_space(word).map(str::to_owned)
 }
