@@ -443,3 +443,20 @@ fn output_path_is_validated_before_the_key_handle_as_in_the_real_client() {
     }
     assert!(!scratch.path("new").exists());
 }
+
+#[test]
+fn directory_given_as_a_key_file_is_not_called_empty() {
+    let scratch = Scratch::new();
+    for command in ["importPrivateKey -f key -l x -w 4", "IsValidKeyHandlefile -f key"] {
+        let path = scratch.write("key", "");
+        let empty = scratch.run(&["--ephemeral", "--login"], command);
+        assert!(empty.stderr().contains("key: it is empty"), "{}", empty.stderr());
+        std::fs::remove_file(&path).unwrap();
+
+        std::fs::create_dir(&path).unwrap();
+        let directory = scratch.run(&["--ephemeral", "--login"], command);
+        assert_eq!(directory.stderr(), "kmu: line 1: key: Is a directory\n");
+        assert_eq!(directory.stdout(), empty.stdout());
+        std::fs::remove_dir(&path).unwrap();
+    }
+}

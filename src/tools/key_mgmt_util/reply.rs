@@ -79,6 +79,8 @@ pub enum Reply {
     AlreadyImported(Handle),
     /// A private key file couldn't be opened. Holds its path and the reason.
     KeyFileNotOpened(PathBuf, String),
+    /// A private key file opened, but reading it failed with this system message.
+    KeyFileNotRead(PathBuf, String),
     UnreadablePrivateKey(UnreadableKey),
     /// The result of `wrapKey`, its output file, and the length of the wrapped key without its
     /// header.
@@ -276,6 +278,7 @@ impl Reply {
             | Self::LoginStatusFailed(_)
             | Self::UnreadablePublicKey(_)
             | Self::UnreadablePrivateKey(_)
+            | Self::KeyFileNotRead(..)
             | Self::KeyFileNotOpened(..)
             | Self::UnreadableFile(_)
             | Self::UnreadableInput
@@ -310,6 +313,9 @@ impl Reply {
                 Some(text.into())
             }
             Self::UnreadablePublicKey(key) | Self::UnreadablePrivateKey(key) => Some(key.hint()),
+            Self::KeyFileNotRead(file, reason) => {
+                Some(format!("{}: {reason}", file.display()).into())
+            }
             Self::UnreadableFile(file) => Some(file.detail().into()),
             Self::Cancelled => Some("canceled; nothing was changed".into()),
             Self::WaitEnded => {

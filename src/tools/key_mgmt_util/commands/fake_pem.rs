@@ -168,12 +168,16 @@ fn is_valid(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
 
 /// Determines whether `file` holds a real key or a handle, and whether that handle is valid.
 fn examine_file(context: &mut Context<'_>, file: &Path) -> (ReturnCode, HandleFileVerdict) {
-    // A file that opens but can't be read yields empty text, so no key is found in it.
+    let hint = |reason: &str| Reply::Hints(vec![format!("{}: {reason}", file.display())]);
     let content = match read::key_file(file) {
         Ok(content) => content,
-        Err(reason) => {
-            context.show(&Reply::Hints(vec![format!("{}: {reason}", file.display())]));
+        Err(read::KeyFileError::NotOpened(reason)) => {
+            context.show(&hint(&reason));
             return (ReturnCode::OPEN_FILE, HandleFileVerdict::NotOpened);
+        }
+        Err(read::KeyFileError::NotRead(reason)) => {
+            context.show(&hint(&reason));
+            return (ReturnCode::INVALID_INPUT, HandleFileVerdict::NotRead);
         }
     };
 
@@ -183,7 +187,7 @@ fn examine_file(context: &mut Context<'_>, file: &Path) -> (ReturnCode, HandleFi
         Err(_) => {
             // Parse it again as a private key, because that error says what the file contains.
             if let Err(reason) = content.private_key(file) {
-                context.show(&Reply::Hints(vec![format!("{}: {reason}", file.display())]));
+                context.show(&hint(&reason.to_string()));
             }
             (ReturnCode::INVALID_INPUT, HandleFileVerdict::NotRead)
         }

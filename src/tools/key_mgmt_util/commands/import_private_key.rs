@@ -67,9 +67,13 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
 
     let content = match read::key_file(&file) {
         Ok(content) => content,
-        Err(reason) => {
+        Err(read::KeyFileError::NotOpened(reason)) => {
             context.show(&Reply::KeyFileNotOpened(file, reason));
             return Ok(ReturnCode::OPEN_FILE);
+        }
+        Err(read::KeyFileError::NotRead(reason)) => {
+            context.show(&Reply::KeyFileNotRead(file, reason));
+            return Ok(ReturnCode::INVALID_INPUT);
         }
     };
     // A fake PEM file only refers to a key that is in the HSM already.

@@ -174,7 +174,6 @@ pub fn read_file(path: &Path) -> Result<FileContent, UnreadableFile> {
 }
 
 /// The start of a file that should hold a PEM key.
-#[derive(Default)]
 pub struct KeyFile {
     /// The contents as UTF-8. It is longer than `pem::MAX_LENGTH` if the file's text is.
     pub text: Zeroizing<Vec<u8>>,
@@ -192,23 +191,29 @@ impl KeyFile {
     }
 }
 
-/// Reads a PEM key file, or returns the system's error message if it can't be opened.
-///
-/// The result is empty if the file opens but reading fails, as it does for a directory.
-pub fn key_file(path: &Path) -> Result<KeyFile, String> {
+/// Why a key file has no contents, with the system's message. The real tool tells these apart.
+#[derive(Debug, PartialEq, Eq)]
+pub enum KeyFileError {
+    NotOpened(String),
+    /// The file opens but reading fails, as it does for a directory.
+    NotRead(String),
+}
+
+/// Reads a PEM key file.
+pub fn key_file(path: &Path) -> Result<KeyFile, KeyFileError> {
     /// Room for UTF-16 with a byte-order mark and one character too many.
     const LIMIT: usize = 2 * (pem::MAX_LENGTH + 2);
 
-    let file = own::open(path).map_err(|error| system_message(&error))?;
+    let file = own::open(path).map_err(|error| KeyFileError::NotOpened(system_message(&error)))?;
     let mut bytes = Zeroizing::new(Vec::with_capacity(LIMIT));
-    if file.take(LIMIT as u64).read_to_end(&mut bytes).is_err() {
-        return Ok(KeyFile::default());
+    if let Err(error) = file.take(LIMIT as u64).read_to_end(&mut bytes) {
+        return Err(KeyFileError::NotRead(system_message(&error)));
     }
     Ok(KeyFile { text: utf8(&bytes), bytes })
 }
 
 /// Like [`key_file`], but returns only the text.
-pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
+pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyFileError> {
     Ok(key_file(path)?.text)
 }
 
@@ -349,10 +354,13 @@ mod tests {
     fn reading_a_missing_key_file_returns_the_os_error_message() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("key");
-        assert_eq!(key_text(&file).err().as_deref(), Some("No such file or directory"));
+        assert_eq!(
+            key_text(&file),
+            Err(KeyFileError::NotOpened("No such file or directory".into()))
+        );
         std::fs::write(&file, "key").unwrap();
         assert_eq!(**key_text(&file).unwrap(), *b"key");
-        assert!(key_text(directory.path()).unwrap().is_empty());
+        assert_eq!(key_text(directory.path()), Err(KeyFileError::NotRead("Is a directory".into())));
     }
 
     proptest! {

@@ -68,10 +68,12 @@ pub fn render(style: Style, reply: &Reply) -> String {
             format!("\nThis key is already imported with handle {handle}\n\n")
         }
         Reply::KeyFileNotOpened(file, reason) => key_file_not_opened(file, reason),
-        Reply::UnreadablePrivateKey(key) => match key.reason.error {
-            crypto::Error::UnknownAlgorithm => format!("Error: {INVALID_KEY_TYPE}\n"),
-            _ => String::from("failed to read private key from file\n\n"),
-        },
+        Reply::UnreadablePrivateKey(key) if key.reason.error == crypto::Error::UnknownAlgorithm => {
+            format!("Error: {INVALID_KEY_TYPE}\n")
+        }
+        Reply::UnreadablePrivateKey(_) | Reply::KeyFileNotRead(..) => {
+            String::from("failed to read private key from file\n\n")
+        }
         Reply::KeyWrapped(status, file, length) => keys::key_wrapped(style, status, file, *length),
         Reply::MaskedObjectExtracted(status, file) => masked_object_extracted(style, status, file),
         Reply::HostWrapped(wrapped) => host_wrapped(style, wrapped),

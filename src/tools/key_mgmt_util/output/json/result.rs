@@ -194,6 +194,7 @@ impl JsonRecord {
             | Reply::Warn(..)
             | Reply::UnreadablePrivateKey(_)
             | Reply::KeyFileNotOpened(..)
+            | Reply::KeyFileNotRead(..)
             | Reply::FakePemWritten(_)
             | Reply::UnreadableFile(_)
             | Reply::UnreadableInput
