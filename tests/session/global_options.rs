@@ -198,6 +198,26 @@ login --username alice --password ********
 }
 
 #[test]
+fn cloudhsm_cli_echoes_a_request_for_help_unless_it_is_a_password() {
+    let scratch = Scratch::new();
+    for help in ["-h", "--help", "?"] {
+        for (line, expected) in [
+            ("HELP", "HELP"),
+            ("key HELP", "key HELP"),
+            ("key list --filter attr.label=a HELP", "key list --filter attr.label=a HELP"),
+            ("HELP example_pwd", "HELP ********"),
+            ("login --password example_pwd HELP", "login --password ******** HELP"),
+            ("login --password HELP", "login --password ********"),
+            ("login --password=HELP", "login ********"),
+        ] {
+            let output = CLI.run(&scratch, &["--echo"], &line.replace("HELP", help)).stdout();
+            let expected = format!("aws-cloudhsm > {}\n", expected.replace("HELP", help));
+            assert!(output.starts_with(&expected), "{output}");
+        }
+    }
+}
+
+#[test]
 fn echo_changes_neither_single_cloudhsm_cli_commands_nor_the_real_name() {
     let scratch = Scratch::new();
     let plain = scratch.run(&["cloudhsm-cli", "user", "list"], "").succeeded();

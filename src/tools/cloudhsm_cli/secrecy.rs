@@ -6,6 +6,7 @@ use super::commands::prompt_commands;
 use super::completion::{command_of, option_of, takes_several};
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
+use crate::shell::tool::asks_for_help;
 use crate::tools::passwords::{ParsedCommand, with_malformed_words};
 
 const SECRET: [&str; 2] = ["password", "change-password"];
@@ -58,13 +59,22 @@ fn argument_secrecy(command: &Command, arguments: &[Word]) -> Vec<Secrecy> {
     classes
 }
 
-/// Like [`secrecy`], but judges `--option=value` as it does `--option value`, so that an echoed
-/// command stays readable.
+/// Like [`secrecy`], but keeps an echoed command readable: it shows a request for help, and judges
+/// `--option=value` as it does `--option value`.
 pub fn for_echo(words: &[Word]) -> Option<Vec<Secrecy>> {
-    let mut classes = secrecy(words)?;
+    let mut classes = if asks_for_help(words.first()?) {
+        vec![Secrecy::Suspect; words.len()]
+    } else {
+        secrecy(words)?
+    };
+
     for (at, word) in words.iter().enumerate() {
-        if classes[at] == Secrecy::Suspect
+        if asks_for_help(word) {
+            let is_password = at > 0 && names_secret(&words[at - 1]);
+            classes[at] = if is_password { Secrecy::Secret } else { Secrecy::Plain };
+        } else if classes[at] == Secrecy::Suspect
             && let Some((option, value)) = word.split_once('=')
+            && !names_secret(option)
         {
             classes[at] = inline_option_secrecy(&words[..at], option, value)?;
         }
@@ -93,6 +103,11 @@ pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
 
 fn is_secret(option: &Arg) -> bool {
     option.get_long().is_some_and(|name| SECRET.contains(&name))
+}
+
+/// Whether `word` is an option that takes a password.
+fn names_secret(word: &str) -> bool {
+    word.strip_prefix("--").is_some_and(|name| SECRET.contains(&name))
 }
 
 /// Classifies a word that is in the position of a value of `option`, or of no option.
