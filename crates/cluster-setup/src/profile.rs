@@ -4,6 +4,7 @@ use std::ffi::OsStr;
 use std::path::Path;
 
 use kmu_hsm::HsmType;
+use kmu_hsm::names::NodeId;
 use kmu_hsm::settings::{Firmware, Node, Settings, Vendor};
 
 /// One allowed value of a setting, with its name and help text.
@@ -142,15 +143,36 @@ impl Profile {
 
     /// The default cluster settings for this profile.
     pub(crate) fn settings(self) -> Settings {
-        let firmware = if self == Self::AwsClassic { Firmware::First } else { Firmware::Later };
-        let is_azure = self == Self::Azure;
-        let vendor = if is_azure { Vendor::Azure } else { Vendor::Aws };
-        let first_node = if is_azure { 1 } else { 0 };
-        let fips_mode = !is_azure;
-
         let defaults = Settings::default();
-        let nodes = (first_node..).take(defaults.nodes.len()).map(Node::new).collect();
-        Settings { nodes, session_node: first_node, fips_mode, firmware, vendor, ..defaults }
+        let nodes_from =
+            |first: NodeId| (first..).take(defaults.nodes.len()).map(Node::new).collect();
+
+        match self {
+            Self::AwsClassic => Settings {
+                vendor: Vendor::Aws,
+                firmware: Firmware::First,
+                fips_mode: true,
+                nodes: nodes_from(0),
+                session_node: 0,
+                ..defaults
+            },
+            Self::Aws3 => Settings {
+                vendor: Vendor::Aws,
+                firmware: Firmware::Later,
+                fips_mode: true,
+                nodes: nodes_from(0),
+                session_node: 0,
+                ..defaults
+            },
+            Self::Azure => Settings {
+                vendor: Vendor::Azure,
+                firmware: Firmware::Later,
+                fips_mode: false,
+                nodes: nodes_from(1),
+                session_node: 1,
+                ..defaults
+            },
+        }
     }
 }
 
