@@ -33,10 +33,6 @@ enum Details {
 }
 
 impl LoggedOperation {
-    fn with_user(operation: &'static str) -> Self {
-        Self { operation, details: Details::User }
-    }
-
     fn with_key(operation: &'static str, handle: u64) -> Self {
         Self { operation, details: Details::Keys { private: handle, public: 0 } }
     }
@@ -67,12 +63,16 @@ pub struct LogEntry {
 
 /// Returns the audit log entries for the request recorded in `event`, in the order of logging.
 pub fn entries(event: &Event) -> Vec<LogEntry> {
-    let steps = logged_operations(event);
-    let nodes = responding_nodes(event);
+    let (logged_on, steps) = how_logged(event);
+
+    // The nodes that returned the event's code, with the session's node first.
+    let mut nodes: Vec<_> =
+        (0..MAX_CLUSTER_SIZE).filter(|node| event.nodes & (1 << node) != 0).collect();
+    nodes.sort_by_key(|node| *node != event.node);
     // If no node responded, both lists are empty.
     let (first_node, other_nodes) = nodes.split_at_checked(1).unwrap_or_default();
 
-    match logged_on(event) {
+    match logged_on {
         LoggedOn::Cluster => steps.into_iter().map(|step| LogEntry { node: None, step }).collect(),
         LoggedOn::SessionNode => entries_on(first_node, &steps),
         LoggedOn::Everywhere => entries_on(&nodes, &steps),
@@ -85,14 +85,6 @@ pub fn entries(event: &Event) -> Vec<LogEntry> {
             entries
         }
     }
-}
-
-/// The nodes that returned the event's code, with the session's node first.
-fn responding_nodes(event: &Event) -> Vec<NodeId> {
-    let mut nodes: Vec<_> =
-        (0..MAX_CLUSTER_SIZE).filter(|node| event.nodes & (1 << node) != 0).collect();
-    nodes.sort_by_key(|node| *node != event.node);
-    nodes
 }
 
 /// Logs all of `steps` on each of `nodes` in turn.
@@ -115,122 +107,65 @@ fn step_per_key(operation: &'static str, handles: &[u64]) -> Vec<LoggedOperation
         .collect()
 }
 
-/// Returns which HSMs log the request in `event`.
-fn logged_on(event: &Event) -> LoggedOn {
-    match event.action {
-        Action::LogIn
-        | Action::CreateUser
-        | Action::CreateOfficer
-        | Action::DeleteUser
-        | Action::ChangePassword
-        | Action::SetQuorum
-        | Action::GetToken
-        | Action::ApproveToken
-        | Action::DeleteToken
-        | Action::Share
-        | Action::Delete => LoggedOn::Everywhere,
+/// Returns which HSMs log the request in `event`, and as which operations. An operation's name
+/// includes its opcode if that is publicly known.
+fn how_logged(event: &Event) -> (LoggedOn, Vec<LoggedOperation>) {
+    use LoggedOn::{Cluster, Copied, Everywhere, SessionNode};
 
-        Action::LogOut
-        | Action::End
-        | Action::Export
-        | Action::Wrap
-        | Action::WrapBytes
-        | Action::Extract => LoggedOn::SessionNode,
-
-        Action::AddCertificate
-        | Action::ChangeCertificate
-        | Action::DeleteCertificate
-        | Action::Removed => LoggedOn::Cluster,
-
-        Action::Generate
-        | Action::Create
-        | Action::Import
-        | Action::Unwrap
-        | Action::Derive
-        | Action::Insert => {
-            let [new_key, _] = event.numbers;
-            LoggedOn::Copied(vec![new_key])
-        }
-        Action::GeneratePair => {
-            let [private_key, public_key] = event.numbers;
-            // The event lists the private key first, but the keys are copied in order of creation.
-            LoggedOn::Copied(vec![public_key, private_key])
-        }
-        Action::Modify => {
-            // The event repeats the handle if a session key became a token key, which the other
-            // HSMs then need.
-            let [key, persisted_key] = event.numbers;
-            if key == persisted_key { LoggedOn::Copied(vec![key]) } else { LoggedOn::Everywhere }
-        }
-    }
-}
-
-/// Returns the operations that CloudHSM logs for a request. Their names include the opcode if it is
-/// publicly known.
-fn logged_operations(event: &Event) -> Vec<LoggedOperation> {
-    let [key, _] = event.numbers;
-    let with_key = |name| vec![LoggedOperation::with_key(name, key)];
-    let with_user = |name| vec![LoggedOperation::with_user(name)];
+    let [key, second_key] = event.numbers;
+    let succeeded = event.code.is_success();
+    let bare = |operation| LoggedOperation { operation, details: Details::Bare };
+    let with_user = |operation| LoggedOperation { operation, details: Details::User };
+    let with_key = |operation| LoggedOperation::with_key(operation, key);
+    // A key that is imported or exported is encrypted for transport with the second key.
+    let transport = LoggedOperation::with_key(AES_WRAP, second_key);
 
     match event.action {
-        Action::LogIn => with_user("CN_LOGIN (0xd)"),
-        Action::LogOut => with_user("CN_LOGOUT (0xe)"),
-        Action::End => with_user("CN_APP_FINALIZE"),
-        Action::CreateUser => with_user("CN_CREATE_USER (0x3)"),
-        Action::CreateOfficer => with_user("CN_CREATE_CO (0x4)"),
-        Action::DeleteUser => with_user("CN_DELETE_USER (0xa1)"),
-        Action::ChangePassword => with_user("CN_CHANGE_PSWD (0x9)"),
-        Action::SetQuorum => with_user("CN_SET_M_VALUE"),
-        Action::GetToken => with_user("CN_GET_TOKEN"),
-        Action::ApproveToken => with_user("CN_APPROVE_TOKEN"),
-        Action::DeleteToken => with_user("CN_DELETE_TOKEN"),
+        Action::LogIn => (Everywhere, vec![with_user("CN_LOGIN (0xd)")]),
+        Action::LogOut => (SessionNode, vec![with_user("CN_LOGOUT (0xe)")]),
+        Action::End => (SessionNode, vec![with_user("CN_APP_FINALIZE")]),
+        Action::CreateUser => (Everywhere, vec![with_user("CN_CREATE_USER (0x3)")]),
+        Action::CreateOfficer => (Everywhere, vec![with_user("CN_CREATE_CO (0x4)")]),
+        Action::DeleteUser => (Everywhere, vec![with_user("CN_DELETE_USER (0xa1)")]),
+        Action::ChangePassword => (Everywhere, vec![with_user("CN_CHANGE_PSWD (0x9)")]),
+        Action::SetQuorum => (Everywhere, vec![with_user("CN_SET_M_VALUE")]),
+        Action::GetToken => (Everywhere, vec![with_user("CN_GET_TOKEN")]),
+        Action::ApproveToken => (Everywhere, vec![with_user("CN_APPROVE_TOKEN")]),
+        Action::DeleteToken => (Everywhere, vec![with_user("CN_DELETE_TOKEN")]),
 
-        Action::Generate => with_key("CN_GENERATE_KEY (0x17)"),
+        Action::Generate => (Copied(vec![key]), vec![with_key("CN_GENERATE_KEY (0x17)")]),
         Action::GeneratePair => {
             let [private, public] = event.numbers;
             let details = Details::Keys { private, public };
-            vec![LoggedOperation { operation: "CN_GENERATE_KEY_PAIR (0x19)", details }]
+            let generate = LoggedOperation { operation: "CN_GENERATE_KEY_PAIR (0x19)", details };
+            // The keys are copied in order of creation.
+            (Copied(vec![public, private]), vec![generate])
         }
-        Action::Create => with_key("CN_CREATE_OBJECT"),
-        Action::Import => import_operations(event),
-        Action::Unwrap => with_key(UNWRAP),
-        Action::Derive => with_key("CN_DERIVE_KEY"),
-        Action::Insert => with_key(INSERT),
+        Action::Create => (Copied(vec![key]), vec![with_key("CN_CREATE_OBJECT")]),
+        Action::Import if succeeded => (Copied(vec![key]), vec![transport, with_key(UNWRAP)]),
+        Action::Import | Action::Unwrap => (Copied(vec![key]), vec![with_key(UNWRAP)]),
+        Action::Derive => (Copied(vec![key]), vec![with_key("CN_DERIVE_KEY")]),
+        Action::Insert => (Copied(vec![key]), vec![with_key(INSERT)]),
 
-        Action::Export => export_operations(event),
-        Action::Wrap => with_key(WRAP),
-        Action::WrapBytes => with_key(AES_WRAP),
-        Action::Extract => with_key(EXTRACT),
+        Action::Export if succeeded => (SessionNode, vec![with_key(WRAP), transport]),
+        Action::Export | Action::Wrap => (SessionNode, vec![with_key(WRAP)]),
+        Action::WrapBytes => (SessionNode, vec![with_key(AES_WRAP)]),
+        Action::Extract => (SessionNode, vec![with_key(EXTRACT)]),
 
-        Action::Modify => with_key(MODIFY),
-        Action::Share => {
-            vec![LoggedOperation { operation: "CN_SHARE_OBJECT (0x12)", details: Details::Bare }]
-        }
-        Action::Delete => with_key("CN_TOMBSTONE_OBJECT"),
+        // The event repeats the handle if a session key became a token key, which the other HSMs
+        // then need.
+        Action::Modify if key == second_key => (Copied(vec![key]), vec![with_key(MODIFY)]),
+        Action::Modify => (Everywhere, vec![with_key(MODIFY)]),
+        Action::Share => (Everywhere, vec![bare("CN_SHARE_OBJECT (0x12)")]),
+        Action::Delete => (Everywhere, vec![with_key("CN_TOMBSTONE_OBJECT")]),
 
-        Action::AddCertificate => with_user("CreateObject"),
-        Action::ChangeCertificate => with_user("SetAttributeValues"),
-        Action::DeleteCertificate => with_user("DestroyObject"),
+        Action::AddCertificate => (Cluster, vec![with_user("CreateObject")]),
+        Action::ChangeCertificate => (Cluster, vec![with_user("SetAttributeValues")]),
+        Action::DeleteCertificate => (Cluster, vec![with_user("DestroyObject")]),
 
         // This is a summary of deleted log rows, not a request.
-        Action::Removed => Vec::new(),
+        Action::Removed => (Cluster, Vec::new()),
     }
-}
-
-/// An import encrypts a key for transport, and then unwraps it. A failed one logs only the unwrap.
-fn import_operations(event: &Event) -> Vec<LoggedOperation> {
-    let [key, wrapping_key] = event.numbers;
-    let transport = LoggedOperation::with_key(AES_WRAP, wrapping_key);
-    let unwrap = LoggedOperation::with_key(UNWRAP, key);
-    if event.code.is_success() { vec![transport, unwrap] } else { vec![unwrap] }
-}
-
-/// An export wraps a key, and decrypts it after transport. A failed one logs only the wrap.
-fn export_operations(event: &Event) -> Vec<LoggedOperation> {
-    let [key, wrapping_key] = event.numbers;
-    let wrap = LoggedOperation::with_key(WRAP, key);
-    let transport = LoggedOperation::with_key(AES_WRAP, wrapping_key);
-    if event.code.is_success() { vec![wrap, transport] } else { vec![wrap] }
 }
 
 const WRAP: &str = "CN_WRAP_KEY (0x1a)";
