@@ -69,20 +69,6 @@ fn search_filter(flags: &Flags) -> Result<String, String> {
         filter += &format!(" attr.label={}", label.written);
     }
 
-    filter += &id_and_check_value_filter(flags)?;
-
-    if let Some(session) = flags.get("-sess") {
-        filter += if boolean(session)? { " attr.token=false" } else { " attr.token=true" };
-    }
-    if let Some(file) = flags.get("-m") {
-        filter += &format!(" attr.modulus=0x$(tr -d ' \\n' < {} | sed 's/^0x//')", file.written);
-    }
-    Ok(filter)
-}
-
-/// Like [`search_filter`], for `-id`, `-idx` and `-kcv`.
-fn id_and_check_value_filter(flags: &Flags) -> Result<String, String> {
-    let mut filter = String::new();
     if flags.has("-id") {
         let id = attributes::hexadecimal(flags.literal_value("-id")?.as_bytes());
         filter += &format!(" attr.id={id}");
@@ -95,6 +81,13 @@ fn id_and_check_value_filter(flags: &Flags) -> Result<String, String> {
     }
     if flags.has("-id") && flags.has("-idx") {
         return Err(String::from("The old tool rejected -id together with -idx."));
+    }
+
+    if let Some(session) = flags.get("-sess") {
+        filter += if boolean(session)? { " attr.token=false" } else { " attr.token=true" };
+    }
+    if let Some(file) = flags.get("-m") {
+        filter += &format!(" attr.modulus=0x$(tr -d ' \\n' < {} | sed 's/^0x//')", file.written);
     }
     Ok(filter)
 }

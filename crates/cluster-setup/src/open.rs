@@ -59,16 +59,35 @@ pub const SEED_WARNING: &str =
 /// # Errors
 /// Any [`Error`].
 pub fn open(options: Options) -> Result<Opened, Error> {
-    warn_of_misspelled_variables(&options);
+    static HAS_CHECKED_VARIABLES: AtomicBool = AtomicBool::new(false);
+
+    let warn = options.warn;
+    if !HAS_CHECKED_VARIABLES.swap(true, Ordering::Relaxed) {
+        for warning in ineffective::misspelled_variable_warnings() {
+            warn(&warning);
+        }
+    }
+
     let mut source = SettingsSource::new(options.clone());
     let Description { settings, hsm_type, clients } = source.describe().map_err(Error::Invalid)?;
-    warn_of_missing_faults_file(&options);
+    if let Some(file) = &options.faults_file
+        && !file.exists()
+    {
+        warn(&format_args!("the faults file {} doesn't exist yet", file.display()));
+    }
 
     let location =
         if options.ephemeral { None } else { Some(options.location().map_err(Error::Invalid)?) };
     let store = open_store(location.as_ref(), &options)?;
 
-    warn_of_unsafe_setup(&store, location.as_ref(), &settings, &options);
+    if options.seed.is_some() {
+        warn(&SEED_WARNING);
+    }
+    if let Some(location) = &location
+        && store.is_new()
+    {
+        warn_of_risks(location, &published_users(&settings), warn);
+    }
     warn_of_ineffective(&store, location.as_ref(), &settings, &options, source.extras.has_users)?;
 
     let cluster = start_cluster(store, &settings, &options)?;
@@ -81,42 +100,6 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     cluster.watch(Box::new(move || source.changed()));
     // Client options in the cluster file take precedence over the caller's.
     Ok(Opened { cluster, settings, location, clients: clients.or(options.clients) })
-}
-
-/// Warns about a seed, and about the passwords and the location of a new cluster.
-fn warn_of_unsafe_setup(
-    store: &Store,
-    location: Option<&Location>,
-    settings: &Settings,
-    options: &Options,
-) {
-    if options.seed.is_some() {
-        (options.warn)(&SEED_WARNING);
-    }
-    if let Some(location) = location
-        && store.is_new()
-    {
-        warn_of_risks(location, &published_users(settings), options.warn);
-    }
-}
-
-/// Warns about misspelled `KMU_*` variables, once per process.
-fn warn_of_misspelled_variables(options: &Options) {
-    static HAS_WARNED: AtomicBool = AtomicBool::new(false);
-
-    if !HAS_WARNED.swap(true, Ordering::Relaxed) {
-        for warning in ineffective::misspelled_variable_warnings() {
-            (options.warn)(&warning);
-        }
-    }
-}
-
-fn warn_of_missing_faults_file(options: &Options) {
-    if let Some(file) = &options.faults_file
-        && !file.exists()
-    {
-        (options.warn)(&format_args!("the faults file {} doesn't exist yet", file.display()));
-    }
 }
 
 /// Starts the cluster in `store`. In a run, it shares the run's clock and fault counters.

@@ -8,8 +8,8 @@ use crate::session::own_keys::owned_or_shared;
 use crate::store::{KeyFilter, KeySearch, KeyUsers, Query};
 use crate::types::key::ML_DSA;
 use crate::types::{
-    Answer, Class, ClientSdk, Handle, Key, KeyType, LoginType, NodeStatus, Outcome, ReturnCode,
-    UserId, UserType,
+    Answer, Class, ClientSdk, Handle, Key, KeyType, LoginType, Outcome, ReturnCode, UserId,
+    UserType,
 };
 use sha2::{Digest, Sha256};
 use std::collections::{HashMap, HashSet};
@@ -96,12 +96,40 @@ impl Admitted<'_> {
     ///
     /// Fails with 0xce (unknown user) if the user doesn't exist on the session's node.
     pub fn find_all_keys(&self, user: UserId) -> Answer<FoundKeys> {
-        self.answer_everywhere(self.list_and_hash_keys(user))
+        self.answering_search(|| {
+            self.check_listing(user)?;
+
+            let mut hash = Sha256::new();
+            let mut keys = Vec::new();
+            for KeyUsers { handle, owner, shared_with } in self.users_of_held_keys(ALL_USERS)? {
+                hash.update(handle.to_be_bytes());
+                hash.update(owner.to_be_bytes());
+                for id in &shared_with {
+                    hash.update(id.to_be_bytes());
+                }
+
+                // A listing for all users reports every key as owned.
+                let is_owner = user == ALL_USERS || owner == user;
+                if is_owner || shared_with.contains(&user) {
+                    keys.push((Handle(handle), is_owner));
+                }
+            }
+            Ok(FoundKeys { keys, hash: hash.finalize().into() })
+        })
     }
 
     /// Like [`Admitted::find_all_keys`], but returns only [`FoundKeys::keys`].
     pub fn find_keys_of(&self, user: UserId) -> Answer<Vec<(Handle, bool)>> {
-        self.answer_everywhere(self.list_keys(user))
+        self.answering_search(|| {
+            self.check_listing(user)?;
+
+            let mut keys = Vec::new();
+            for key in self.users_of_held_keys(user)? {
+                let is_owner = user == ALL_USERS || key.owner == user;
+                keys.push((Handle(key.handle), is_owner));
+            }
+            Ok(keys)
+        })
     }
 
     /// Checks that a key exists and belongs to the user. Officers can check the keys of all users.
@@ -124,7 +152,7 @@ impl Admitted<'_> {
     /// leave out key types that a client doesn't support.
     #[must_use]
     pub fn find_other_keys(&self, request: &FindKey, hidden: &[KeyType]) -> Answer<Vec<Handle>> {
-        self.answer(self.matching_handles(request, hidden))
+        self.answer_everywhere(self.matching_handles(request, hidden))
     }
 
     /// Returns one page of the results of [`Admitted::find_key`], such as results `0..10`. Where
@@ -132,7 +160,12 @@ impl Admitted<'_> {
     /// users' token keys.
     #[must_use]
     pub fn find_key_page(&self, request: &FindKey, page: Range<usize>) -> Answer<KeyPage> {
-        self.answer_everywhere(self.read_page(request, page))
+        self.answering_search(|| {
+            let matches =
+                self.first_matches(request, &[], Some(page.end), OpenTo::CryptoUsersAndOfficers)?;
+            let handles = matches.handles.into_iter().take(page.end).skip(page.start).collect();
+            Ok(KeyPage { handles, total: matches.total })
+        })
     }
 
     /// Returns the labels of all keys that [`Admitted::find_key`] finds, in the same order, without
@@ -140,7 +173,20 @@ impl Admitted<'_> {
     /// `Cluster::guest_session`).
     #[must_use]
     pub fn find_labels(&self) -> Answer<Vec<String>> {
-        self.answer(self.read_labels())
+        self.answering_search(|| {
+            let request = FindKey::default();
+            let handles = self.matching_handles(&request, NO_HIDDEN_TYPES)?;
+
+            let filter = self.build_search(&request, NO_HIDDEN_TYPES, self.login()?).filter;
+            let mut label_by_handle = HashMap::new();
+            for store in [self.session.state(), self.session.session_keys()] {
+                for (handle, _class, label) in store.read().newest_keys(&filter, ALL)? {
+                    label_by_handle.insert(Handle(handle), label);
+                }
+            }
+
+            Ok(handles.iter().filter_map(|handle| label_by_handle.remove(handle)).collect())
+        })
     }
 
     /// Returns a key's attributes, and which nodes hold it. Officers can see all keys.
@@ -148,14 +194,43 @@ impl Admitted<'_> {
     /// Fails with 0xa8 (invalid handle) if the key doesn't exist or the user can't see it.
     #[must_use]
     pub fn describe_key(&self, handle: Handle) -> Answer<Key> {
-        self.answer_lookup(self.read_key(handle))
+        let look_up = || {
+            let key = if self.is_officer()? {
+                self.open_key_as_officer(handle)?.key
+            } else {
+                self.open_key(handle)?.key
+            };
+            let nodes = self.nodes.held_on(&key, ReturnCode::NOT_SYNCHRONIZED);
+            Ok((key, nodes))
+        };
+        self.answer_lookup(look_up())
     }
 
     /// Like [`Admitted::find_key`], but returns each key's attributes, without its material. Token
     /// keys are omitted if no user is logged in (see `Cluster::guest_session`).
     #[must_use]
     pub fn describe_keys(&self, request: &FindKey) -> Answer<Vec<Key>> {
-        self.answer(self.read_keys(request))
+        self.answering_search(|| {
+            let handles = self.matching_handles(request, NO_HIDDEN_TYPES)?;
+            let user = self.user()?;
+
+            // Read the rows with one query per store, instead of one per handle.
+            let search = self.build_search(request, NO_HIDDEN_TYPES, self.login()?);
+            let mut rows = HashMap::new();
+            for &persistence in request.stores() {
+                for row in self.session.store(persistence).read().rows_of_keys(&search)? {
+                    rows.insert(Handle(row.index.handle), (row, persistence));
+                }
+            }
+
+            let mut keys = Vec::new();
+            for handle in handles {
+                if let Some((row, persistence)) = rows.remove(&handle) {
+                    keys.push(keys::open_row(&row, persistence, user.cluster_key)?.key);
+                }
+            }
+            Ok(keys)
+        })
     }
 
     /// Looks for a key on every node. Nodes that don't hold it report 0xa8 (invalid handle), which
@@ -168,104 +243,13 @@ impl Admitted<'_> {
         self.answer(outcome)
     }
 
-    /// Lists the token keys of `user`, and hashes those of all users.
-    fn list_and_hash_keys(&self, user: UserId) -> Outcome<FoundKeys> {
-        self.check_listing(user)?;
-
-        let mut hash = Sha256::new();
-        let mut keys = Vec::new();
-        for KeyUsers { handle, owner, shared_with } in self.users_of_held_keys(ALL_USERS)? {
-            hash.update(handle.to_be_bytes());
-            hash.update(owner.to_be_bytes());
-            for id in &shared_with {
-                hash.update(id.to_be_bytes());
-            }
-
-            // A listing for all users reports every key as owned.
-            let is_owner = user == ALL_USERS || owner == user;
-            if is_owner || shared_with.contains(&user) {
-                keys.push((Handle(handle), is_owner));
-            }
-        }
-        Ok(FoundKeys { keys, hash: hash.finalize().into() })
+    /// Like [`Admitted::answering_everywhere`], for a request that only reads.
+    fn answering_search<T>(&self, search: impl FnOnce() -> Outcome<T>) -> Answer<T> {
+        self.answer_everywhere(search())
     }
 
-    /// Lists the token keys of `user`, in the form of [`FoundKeys::keys`].
-    fn list_keys(&self, user: UserId) -> Outcome<Vec<(Handle, bool)>> {
-        self.check_listing(user)?;
-
-        let mut keys = Vec::new();
-        for key in self.users_of_held_keys(user)? {
-            let is_owner = user == ALL_USERS || key.owner == user;
-            keys.push((Handle(key.handle), is_owner));
-        }
-        Ok(keys)
-    }
-
-    fn read_page(&self, request: &FindKey, page: Range<usize>) -> Outcome<KeyPage> {
-        let matches =
-            self.first_matches(request, &[], Some(page.end), OpenTo::CryptoUsersAndOfficers)?;
-        let handles = matches.handles.into_iter().take(page.end).skip(page.start).collect();
-        Ok(KeyPage { handles, total: matches.total })
-    }
-
-    /// Reads the labels of all keys that the user can see, in the order of search results.
-    fn read_labels(&self) -> Outcome<(Vec<String>, Vec<NodeStatus>)> {
-        let request = FindKey::default();
-        let (handles, nodes) = self.matching_handles(&request, NO_HIDDEN_TYPES)?;
-
-        let filter = self.build_search(&request, NO_HIDDEN_TYPES, self.login()?).filter;
-        let mut label_by_handle = HashMap::new();
-        for store in [self.session.state(), self.session.session_keys()] {
-            for (handle, _class, label) in store.read().newest_keys(&filter, ALL)? {
-                label_by_handle.insert(Handle(handle), label);
-            }
-        }
-
-        let labels = handles.iter().filter_map(|handle| label_by_handle.remove(handle)).collect();
-        Ok((labels, nodes))
-    }
-
-    fn read_key(&self, handle: Handle) -> Outcome<(Key, Vec<NodeStatus>)> {
-        let key = if self.is_officer()? {
-            self.open_key_as_officer(handle)?.key
-        } else {
-            self.open_key(handle)?.key
-        };
-        let nodes = self.nodes.held_on(&key, ReturnCode::NOT_SYNCHRONIZED);
-        Ok((key, nodes))
-    }
-
-    /// Decrypts the attributes of the matching keys, in the order of search results.
-    fn read_keys(&self, request: &FindKey) -> Outcome<(Vec<Key>, Vec<NodeStatus>)> {
-        let (handles, nodes) = self.matching_handles(request, NO_HIDDEN_TYPES)?;
-        let user = self.user()?;
-
-        // Read the rows with one query per store, instead of one per handle.
-        let search = self.build_search(request, NO_HIDDEN_TYPES, self.login()?);
-        let mut rows = HashMap::new();
-        for &persistence in request.stores() {
-            for row in self.session.store(persistence).read().rows_of_keys(&search)? {
-                rows.insert(Handle(row.index.handle), (row, persistence));
-            }
-        }
-
-        let mut keys = Vec::new();
-        for handle in handles {
-            if let Some((row, persistence)) = rows.remove(&handle) {
-                keys.push(keys::open_row(&row, persistence, user.cluster_key)?.key);
-            }
-        }
-        Ok((keys, nodes))
-    }
-
-    fn matching_handles(
-        &self,
-        request: &FindKey,
-        hidden: &[KeyType],
-    ) -> Outcome<(Vec<Handle>, Vec<NodeStatus>)> {
-        let matches = self.first_matches(request, hidden, None, OpenTo::CryptoUsers)?;
-        Ok((matches.handles, self.nodes.everywhere(ReturnCode::SUCCESS)))
+    fn matching_handles(&self, request: &FindKey, hidden: &[KeyType]) -> Outcome<Vec<Handle>> {
+        Ok(self.first_matches(request, hidden, None, OpenTo::CryptoUsers)?.handles)
     }
 
     /// Returns the handles of the matching keys, and the total number of matches. With a `limit`,
@@ -291,23 +275,15 @@ impl Admitted<'_> {
             self.session.state().prefetch(&[Query::FindMatches(&search, limit)]);
         }
 
-        self.check_may_search(open_to)?;
+        if open_to == OpenTo::CryptoUsers || !self.is_officer()? {
+            self.user()?;
+        }
 
         // Keys can be shared only with crypto users, so nothing matches any other user.
         if !self.are_crypto_users(&request.shared_with)? {
             return Ok(KeyPage { handles: Vec::new(), total: 0 });
         }
         self.run_search(request, &search, limit)
-    }
-
-    fn check_may_search(&self, open_to: OpenTo) -> Outcome<()> {
-        if open_to == OpenTo::CryptoUsersAndOfficers && self.is_officer()? {
-            return Ok(());
-        }
-
-        // Fails unless a crypto user is logged in.
-        self.user()?;
-        Ok(())
     }
 
     /// Reads up to `limit` matches from each store that `request` covers, and counts the rest.
