@@ -185,8 +185,8 @@ fn any_rsa_pair(modulus_bits: u32, exponent: &[u8]) -> Result<PairKind, Error> {
     let exponent = public_exponent(exponent, min_weak_exponent)?;
 
     // `WeakRsa` is for parameters that CloudHSM rejects even outside FIPS mode.
-    let fips_mode = false;
-    if kmu_hsm::rsa_modulus_allowed(fips_mode, modulus_bits) && exponent >= MIN_EXPONENT {
+    let is_allowed_without_fips = kmu_hsm::rsa_modulus_allowed(false, modulus_bits);
+    if is_allowed_without_fips && exponent >= MIN_EXPONENT {
         Ok(PairKind::Rsa { modulus_bits, exponent })
     } else {
         Ok(PairKind::WeakRsa { modulus_bits, exponent })

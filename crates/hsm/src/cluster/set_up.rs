@@ -31,25 +31,17 @@ pub fn set_up(
 ) -> Result<(Random, bool), StartError> {
     const FIRST_RUN: u64 = 0;
 
-    if !state.is_new() {
-        let random = match seed {
-            Some(seed) => next_run(state, seed)?,
-            None => random::from_system()?,
-        };
-        let did_initialize = false;
-        return Ok((random, did_initialize));
-    }
-
     let mut random = match seed {
         Some(seed) => random::from_seed(seed, FIRST_RUN),
         None => random::from_system()?,
     };
-    let did_initialize = write_initial_state(settings, state, seed.is_some(), &mut random)?;
+    let did_initialize =
+        state.is_new() && write_initial_state(settings, state, seed.is_some(), &mut random)?;
 
     if let Some(seed) = seed
         && !did_initialize
     {
-        // Another process initialized the database first. If it has the same seed, the two
+        // Another process initialized the database. If it had the same seed, the two
         // processes would generate the same keys, so take a new run number to get different output.
         random = next_run(state, seed)?;
     }

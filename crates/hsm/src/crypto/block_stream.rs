@@ -71,30 +71,35 @@ impl BlockStream {
     /// Returns the output length for the next part of the input, in bytes. The result is exact,
     /// except for the last part of a padded decryption, where it is an upper bound.
     pub fn max_output(&self, part_length: usize, is_last: bool) -> usize {
-        let input_length = self.buffer.len() + part_length;
-        let leftover = input_length % self.block_size;
-        let aligned_length = input_length - leftover;
-        if !self.is_padded {
-            return aligned_length;
+        if !is_last || !self.is_padded {
+            return self.ready_length(part_length);
         }
 
+        let input_length = self.buffer.len() + part_length;
+        let aligned_length = input_length - input_length % self.block_size;
         match self.direction {
             // Padding completes the leftover bytes, or else fills a block of its own.
-            Direction::Encrypt if is_last => aligned_length + self.block_size,
-            // Hold back the last block, because it contains the padding if no more data follows.
-            Direction::Decrypt if !is_last && leftover == 0 => {
-                aligned_length.saturating_sub(self.block_size)
-            }
-            Direction::Encrypt | Direction::Decrypt => aligned_length,
+            Direction::Encrypt => aligned_length + self.block_size,
+            Direction::Decrypt => aligned_length,
         }
+    }
+
+    /// The number of bytes that [`Self::update`] returns for a part of this length.
+    fn ready_length(&self, part_length: usize) -> usize {
+        let input_length = self.buffer.len() + part_length;
+        let leftover = input_length % self.block_size;
+        if self.is_padded && self.direction == Direction::Decrypt && leftover == 0 {
+            // Hold back the last block, because it contains the padding if no more data follows.
+            return input_length.saturating_sub(self.block_size);
+        }
+        input_length - leftover
     }
 
     /// Processes the next part of the data, and returns the finished blocks.
     pub fn update(&mut self, part: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
         self.bytes_left =
             self.bytes_left.checked_sub(part.len() as u128).ok_or(Error::PlaintextLength)?;
-        let is_last = false;
-        let ready_length = self.max_output(part.len(), is_last);
+        let ready_length = self.ready_length(part.len());
 
         // Take the blocks that are ready out of the buffer, and leave the rest for the next call.
         self.buffer.extend_from_slice(part);

@@ -65,13 +65,17 @@ struct Edited<T> {
     needs_approval: bool,
 }
 
+/// The result of registering a trust anchor on one node.
+struct Registration {
+    reference: u8,
+    is_new_to_node: bool,
+}
+
 impl MutualTls {
-    /// Registers the trust anchor `chain` on `node`. The value is the anchor's reference number,
-    /// and whether it is new to the node.
-    fn register(&mut self, chain: String, node: NodeId) -> Outcome<Edited<(u8, bool)>> {
+    /// Registers the trust anchor `chain` on `node`.
+    fn register(&mut self, chain: String, node: NodeId) -> Outcome<Edited<Registration>> {
         if let Some(anchor) = self.anchors.iter_mut().find(|anchor| anchor.certificate == chain) {
-            let Edited { value: is_new_to_node, needs_approval } = anchor.add_node(node);
-            return Ok(Edited { value: (anchor.reference, is_new_to_node), needs_approval });
+            return Ok(anchor.add_node(node));
         }
 
         let reference = self.unused_reference().ok_or(Reason::TooManyTrustAnchors)?;
@@ -81,8 +85,7 @@ impl MutualTls {
             nodes: vec![node],
             is_wanted: true,
         });
-        let is_new_to_node = true;
-        Ok(Edited { value: (reference, is_new_to_node), needs_approval: true })
+        Ok(Edited { value: Registration { reference, is_new_to_node: true }, needs_approval: true })
     }
 
     fn unused_reference(&self) -> Option<u8> {
@@ -111,8 +114,8 @@ impl MutualTls {
 }
 
 impl TrustAnchor {
-    /// Registers this anchor on `node`. The value is whether it is new to the node.
-    fn add_node(&mut self, node: NodeId) -> Edited<bool> {
+    /// Registers this anchor on `node`.
+    fn add_node(&mut self, node: NodeId) -> Edited<Registration> {
         // An anchor is wanted from its first registration until its first removal. Adding it to
         // one more node during that time continues a change that is already approved.
         let needs_approval = !self.is_wanted;
@@ -122,7 +125,7 @@ impl TrustAnchor {
         if is_new_to_node {
             self.nodes.push(node);
         }
-        Edited { value: is_new_to_node, needs_approval }
+        Edited { value: Registration { reference: self.reference, is_new_to_node }, needs_approval }
     }
 
     /// Removes this anchor from `node`. The value is whether the node had it.
@@ -206,7 +209,8 @@ impl Admitted<'_> {
         let node = self.nodes.session_node();
         self.answering_everywhere(|hsm| {
             let chain = read_chain(chain)?;
-            hsm.change_mutual_tls(|settings| settings.register(chain, node))
+            let registration = hsm.change_mutual_tls(|settings| settings.register(chain, node))?;
+            Ok((registration.reference, registration.is_new_to_node))
         })
     }
 

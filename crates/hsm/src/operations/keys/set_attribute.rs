@@ -3,7 +3,7 @@
 use crate::session::Admitted;
 use crate::store::{KeyFilter, View};
 use crate::types::event::Action;
-use crate::types::{Answer, Class, Handle, Key, Outcome, Refusal, ReturnCode};
+use crate::types::{Answer, Class, Handle, Key, Refusal, ReturnCode};
 
 impl Admitted<'_> {
     /// Sets TOKEN: a session key becomes a token key, keeps its handle and is copied to the other
@@ -13,7 +13,14 @@ impl Admitted<'_> {
     /// another user owns it, or 0xb4 (duplicate key ID) if a token key has the same ID and
     /// duplicates aren't allowed.
     pub fn set_token(&mut self, handle: Handle, token: bool) -> Answer<()> {
-        self.set_token_if(handle, token, |_, _| Ok(()))
+        let modify = |key: &mut Key| {
+            if key.token && !token {
+                return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
+            }
+            key.token = token;
+            Ok(())
+        };
+        self.answering(|hsm| hsm.edit(Action::Modify, handle, Self::open_own_key, modify))
     }
 
     /// Turns a session key into a token key, provided that its label is unique among the token keys
@@ -22,8 +29,11 @@ impl Admitted<'_> {
     /// Fails with 0x33 (bad arguments) if the label is taken, and otherwise like
     /// [`Admitted::set_token`].
     pub fn keep_as_only(&mut self, handle: Handle) -> Answer<()> {
-        let is_token = true;
-        self.set_token_if(handle, is_token, |state, key| {
+        let persist = |key: &mut Key| {
+            key.token = true;
+            Ok(())
+        };
+        let check_label = |state: &View<'_>, key: &Key| {
             let same_label = KeyFilter {
                 label: Some(key.label.as_str().to_owned()),
                 // Besides owned and shared keys, a user can see all public keys.
@@ -35,28 +45,11 @@ impl Admitted<'_> {
                 [] => Ok(()),
                 _ => Err(Refusal::arguments("another key has this label")),
             }
+        };
+        self.answering(|hsm| {
+            hsm.edit_if(Action::Modify, handle, Self::open_own_key, persist, check_label)
         })
     }
-
-    fn set_token_if(
-        &mut self,
-        handle: Handle,
-        token: bool,
-        check: impl Fn(&View<'_>, &Key) -> Outcome<()>,
-    ) -> Answer<()> {
-        let modify = |key: &mut Key| set_token_attribute(key, token);
-        let outcome = self.edit_if(Action::Modify, handle, Self::open_own_key, modify, check);
-        self.answer(outcome)
-    }
-}
-
-/// Sets TOKEN, which can't be cleared once it is true.
-fn set_token_attribute(key: &mut Key, token: bool) -> Outcome<()> {
-    if key.token && !token {
-        return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
-    }
-    key.token = token;
-    Ok(())
 }
 
 #[cfg(test)]
