@@ -287,7 +287,7 @@ impl Admitted<'_> {
     }
 
     /// Returns the logged-in user. Fails unless that is a crypto user.
-    pub(crate) fn user(&self) -> Outcome<CryptoUser<'_>> {
+    pub(crate) fn require_crypto_user(&self) -> Outcome<CryptoUser<'_>> {
         let login = self.login()?;
         if login.user_type() != UserType::CryptoUser {
             return Err(ReturnCode::INVALID_USER_TYPE.into());
@@ -300,7 +300,7 @@ impl Admitted<'_> {
     }
 
     /// Returns the logged-in user. Fails unless that is a crypto officer.
-    pub(crate) fn officer(&self) -> Outcome<Officer<'_>> {
+    pub(crate) fn require_officer(&self) -> Outcome<Officer<'_>> {
         if !self.is_officer()? {
             return Err(ReturnCode::INVALID_USER_TYPE.into());
         }

@@ -184,7 +184,12 @@ impl Key {
     /// Whether this is an Ed25519 key.
     #[must_use]
     pub fn is_edwards(&self) -> bool {
-        self.key_type == KeyType::Ec && self.modulus_bits == ED25519.nid
+        self.key_type == KeyType::Ec && self.curve_nid() == ED25519.nid
+    }
+
+    /// The NID of an EC key's curve, which CloudHSM stores in place of the modulus size.
+    pub(crate) fn curve_nid(&self) -> u32 {
+        self.modulus_bits
     }
 
     /// The key type's numeric code. For ML-DSA keys, this is `ML_DSA`, although they are stored as

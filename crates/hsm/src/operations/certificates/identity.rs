@@ -146,8 +146,7 @@ impl Admitted<'_> {
         self.answering_everywhere(|hsm| {
             hsm.check()?;
             if hsm.login()?.user_type() != UserType::PrecryptoOfficer {
-                // Fails unless a crypto officer is logged in.
-                hsm.officer()?;
+                hsm.require_officer()?;
             }
 
             let is_valid = match subject {

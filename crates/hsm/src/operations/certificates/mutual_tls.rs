@@ -276,7 +276,7 @@ impl Admitted<'_> {
         edit: impl FnOnce(&mut MutualTls) -> Outcome<Edited<T>>,
     ) -> Outcome<T> {
         self.check_hsm2m()?;
-        self.officer()?;
+        self.require_officer()?;
         self.nodes.check_writable()?;
 
         let mut permit = self.permit();

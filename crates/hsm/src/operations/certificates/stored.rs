@@ -189,7 +189,7 @@ impl Admitted<'_> {
     #[must_use]
     pub fn private_objects(&self) -> Answer<Vec<StoredCertificate>> {
         Answer::of(|| {
-            let user = self.user()?;
+            let user = self.require_crypto_user()?;
             let state = self.session.state().read();
             Ok(Collection::Private(user.id).load(&state, Some(user.cluster_key))?.all)
         })
@@ -267,7 +267,7 @@ impl Admitted<'_> {
         attributes: &[(AttributeNumber, &[u8])],
     ) -> Answer<Handle> {
         self.answering_everywhere(|hsm| {
-            let collection = Collection::Private(hsm.user()?.id);
+            let collection = Collection::Private(hsm.require_crypto_user()?.id);
             hsm.change_certificates(collection, |objects| objects.add(attributes))
         })
     }
@@ -335,7 +335,7 @@ impl Admitted<'_> {
         self.check()?;
         self.nodes.check_writable()?;
         if let Collection::Private(owner) = collection
-            && self.user()?.id != owner
+            && self.require_crypto_user()?.id != owner
         {
             return Err(ReturnCode::INVALID_HANDLE.into());
         }

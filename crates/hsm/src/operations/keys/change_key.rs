@@ -36,7 +36,7 @@ impl Admitted<'_> {
 
     /// Checks that `user` is a crypto user other than the logged-in one.
     fn check_can_share_with(&self, user: UserId) -> Outcome<()> {
-        let owner = self.user()?.id;
+        let owner = self.require_crypto_user()?.id;
         let users = self.session.state().read().users()?;
         let row = users.iter().find(|row| row.id == user).ok_or(ReturnCode::UNKNOWN_USER)?;
         if UserType::from_number(row.user_type) != Some(UserType::CryptoUser) {

@@ -49,8 +49,7 @@ impl Admitted<'_> {
         // Discard cached query results, which may be stale.
         self.session.state().forget();
         self.session.state().prefetch(&[Query::Key(handle.0)]);
-        // Fails unless a crypto user is logged in.
-        self.user()?;
+        self.require_crypto_user()?;
 
         // Take the snapshots before the check, so that any change after it is noticed. Only the
         // snapshot of the store that holds the key is used.
@@ -158,7 +157,7 @@ impl Admitted<'_> {
     /// Whether the logged-in user owns a token key. This doesn't decrypt the key's record.
     fn owns_token_key(&self, handle: Handle) -> Outcome<bool> {
         let owner = self.session.state().read().key_owner(handle.0)?;
-        Ok(owner == Some(self.user()?.id.into()))
+        Ok(owner == Some(self.require_crypto_user()?.id.into()))
     }
 }
 

@@ -26,7 +26,7 @@ impl Admitted<'_> {
             let open = hsm.open_own_key(handle)?;
             hsm.pending_event.withdraw_if_session_key(&open.key);
 
-            let masking_key = masking_key(hsm.user()?.cluster_key);
+            let masking_key = masking_key(hsm.require_crypto_user()?.cluster_key);
             let mut permit = hsm.permit();
             permit.require(&open.key, Service::ManageKey);
             hsm.redeem(&mut permit)?;
@@ -47,7 +47,7 @@ impl Admitted<'_> {
     pub fn insert_masked_object(&mut self, masked: &[u8], minimum_servers: u8) -> Answer<Handle> {
         self.prepare_creation_event(Action::Insert);
         self.creating(minimum_servers, |hsm| {
-            let user = hsm.user()?;
+            let user = hsm.require_crypto_user()?;
             let sealed = masked.strip_prefix(FORMAT).ok_or(ReturnCode::UNWRAP_FAILED)?;
             let record = seal::unseal(&masking_key(user.cluster_key), sealed, FORMAT)
                 .map_err(|_| ReturnCode::UNWRAP_FAILED)?;

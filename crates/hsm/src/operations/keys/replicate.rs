@@ -54,7 +54,8 @@ impl Admitted<'_> {
         let destination_users = destination.session.state().read().users()?;
         map_users(&mut replica.key, &source_users, &destination_users)?;
 
-        if !destination.is_officer()? && destination.user()?.id != replica.key.owner {
+        if !destination.is_officer()? && destination.require_crypto_user()?.id != replica.key.owner
+        {
             return Err(ReturnCode::ACCESS_DENIED.into());
         }
         Ok(replica)

@@ -286,7 +286,7 @@ impl Admitted<'_> {
     pub(crate) fn check_crypto_user(&self) -> Outcome<()> {
         // Prefetch the user list, in case the template shares the key with other users.
         self.session.state().prefetch(&[Query::Users]);
-        self.user().map(|_| ())
+        self.require_crypto_user().map(|_| ())
     }
 
     /// Validates a template's sharing and quorum settings, and returns the new key's owner.
@@ -298,7 +298,7 @@ impl Admitted<'_> {
     /// own the key. `shared_with` must name other crypto users, and `m_value` must not exceed their
     /// number plus one for the owner.
     pub(crate) fn check_users(&self, shared_with: &[UserId], m_value: u8) -> Outcome<UserId> {
-        let owner = self.user()?.id;
+        let owner = self.require_crypto_user()?.id;
         // Skip the query if the key isn't shared.
         let users = match shared_with {
             [] => Vec::new(),

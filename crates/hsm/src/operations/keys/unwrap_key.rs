@@ -289,9 +289,8 @@ impl Admitted<'_> {
         }
 
         let unwrapped = self.new_private(private_key, template, owner)?;
-        // For an EC key, `modulus_bits` holds the curve's NID.
         let curve_matches =
-            template.curve.is_none_or(|curve| curve.nid == unwrapped.key.modulus_bits);
+            template.curve.is_none_or(|curve| curve.nid == unwrapped.key.curve_nid());
         if unwrapped.key.key_type != key_type || !curve_matches {
             return Err(Refusal::arguments(KEY_TYPE_MISMATCH));
         }

@@ -53,7 +53,7 @@ impl Admitted<'_> {
 
     /// Unwraps a key and checks its type and size, without storing it.
     fn unwrap_and_check_size(&mut self, request: &UnwrapWithSize) -> Outcome<OpenKey> {
-        let owner = self.user()?.id;
+        let owner = self.require_crypto_user()?.id;
         let key_type = u8::try_from(request.key_type).ok().and_then(KeyType::from_number);
         let key_type = key_type.ok_or_else(|| {
             Refusal::arguments(format!("{} is not the type of a key", request.key_type))

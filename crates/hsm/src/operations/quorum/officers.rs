@@ -101,7 +101,7 @@ impl Admitted<'_> {
     /// Returns how many officers must approve operations in `service`.
     #[must_use]
     pub fn get_m_value(&self, service: Service) -> Answer<u8> {
-        let outcome = self.officer().and_then(|officer| {
+        let outcome = self.require_officer().and_then(|officer| {
             let view = self.session.state().read();
             officers_quorum(&view, officer.cluster_key, (service, Handle(0)))
         });
@@ -121,7 +121,7 @@ impl Admitted<'_> {
         key: &QuorumKey,
     ) -> Answer<()> {
         self.answering_everywhere(|hsm| {
-            let officer = hsm.officer()?.id;
+            let officer = hsm.require_officer()?.id;
             let node = hsm.nodes.session_node();
             let now = hsm.nodes.now();
             let mut permit = hsm.permit();
@@ -158,7 +158,7 @@ impl Admitted<'_> {
     /// Sets how many officers must approve changes to `subject`, and consumes the approvals for
     /// doing so.
     fn change_m_value(&mut self, subject: QuorumSubject, m_value: u8) -> Outcome<()> {
-        self.officer()?;
+        self.require_officer()?;
         let allowed = self.session.client().officers_m_values();
         if !allowed.contains(&m_value) {
             return Err(ReturnCode::INVALID_PARAMETERS.into());

@@ -310,10 +310,10 @@ impl Admitted<'_> {
     /// one node. Crypto users must use a session that isn't.
     fn check_approver(&self) -> Outcome<UserType> {
         if self.session.is_pinned() {
-            self.officer()?;
+            self.require_officer()?;
             Ok(UserType::CryptoOfficer)
         } else {
-            self.user()?;
+            self.require_crypto_user()?;
             Ok(UserType::CryptoUser)
         }
     }
@@ -326,7 +326,11 @@ impl Admitted<'_> {
 
     /// Returns the logged-in user's ID if their user type may request tokens for `service`.
     fn check_requester(&self, service: Service) -> Outcome<UserId> {
-        if service.is_officers() { Ok(self.officer()?.id) } else { Ok(self.user()?.id) }
+        if service.is_officers() {
+            Ok(self.require_officer()?.id)
+        } else {
+            Ok(self.require_crypto_user()?.id)
+        }
     }
 
     /// The number of approvals that a service needs, and the users who can give them.

@@ -212,7 +212,7 @@ impl Admitted<'_> {
     pub fn describe_keys(&self, request: &FindKey) -> Answer<Vec<Key>> {
         self.answering_search(|| {
             let handles = self.matching_handles(request, NO_HIDDEN_TYPES)?;
-            let user = self.user()?;
+            let user = self.require_crypto_user()?;
 
             // Read the rows with one query per store, instead of one per handle.
             let search = self.build_search(request, NO_HIDDEN_TYPES, self.login()?);
@@ -276,7 +276,7 @@ impl Admitted<'_> {
         }
 
         if open_to == OpenTo::CryptoUsers || !self.is_officer()? {
-            self.user()?;
+            self.require_crypto_user()?;
         }
 
         // Keys can be shared only with crypto users, so nothing matches any other user.

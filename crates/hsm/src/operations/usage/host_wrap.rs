@@ -33,7 +33,7 @@ impl Admitted<'_> {
         self.answering_locally(|hsm| {
             if handle == KEY_ENCRYPTION_KEY {
                 // A missing login takes precedence over this error.
-                hsm.user()?;
+                hsm.require_crypto_user()?;
                 let reason =
                     "this command can't use the built-in wrapping key; use an AES key of your own";
                 return Err(Refusal::explained(ReturnCode::USE_NOT_PERMITTED, reason.into()));

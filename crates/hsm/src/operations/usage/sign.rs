@@ -120,8 +120,7 @@ impl Admitted<'_> {
             return None;
         }
 
-        // For an EC key, `modulus_bits` holds the curve's NID.
-        let curve = curve::by_nid(key.modulus_bits)?;
+        let curve = curve::by_nid(key.curve_nid())?;
         if curve.is_edwards() { None } else { Some(signature::padded_length(curve)) }
     }
 

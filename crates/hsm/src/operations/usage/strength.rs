@@ -46,8 +46,7 @@ pub fn weakness(key: &Key, material: &[u8]) -> Option<Reason> {
             }
         }
         KeyType::Ec => {
-            // For an EC key, `modulus_bits` holds the curve's NID.
-            let is_strong = curve::by_nid(key.modulus_bits).is_some_and(curve_is_strong);
+            let is_strong = curve::by_nid(key.curve_nid()).is_some_and(curve_is_strong);
             if is_strong { None } else { Some(short_curve()) }
         }
         KeyType::Rc4 => Some(Reason::fips_mode("RC4: use AES")),

@@ -143,7 +143,7 @@ impl Admitted<'_> {
         permit: &mut QuorumPermit,
     ) -> Outcome<zeroize::Zeroizing<Vec<u8>>> {
         if handle == KEY_ENCRYPTION_KEY {
-            let user = self.user()?;
+            let user = self.require_crypto_user()?;
             // This key isn't stored, because it never leaves the HSM and can be derived from the
             // cluster key.
             let key = seal::derived_key(KEY_ENCRYPTION_KEY_CONTEXT, user.cluster_key);

@@ -136,8 +136,8 @@ impl Admitted<'_> {
         name: &str,
         destination: &Admitted<'_>,
     ) -> Outcome<UserRow> {
-        self.officer()?;
-        destination.officer()?;
+        self.require_officer()?;
+        destination.require_officer()?;
         self.check_same_cluster_key(destination)?;
         // A user can't be replicated from hsm2m.medium to the older hsm1.medium.
         if hsm_type::is_hsm1(&destination.session.state().read())?

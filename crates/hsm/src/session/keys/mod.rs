@@ -223,13 +223,13 @@ impl Admitted<'_> {
     /// Decrypts a key that the logged-in crypto user may see.
     pub(crate) fn open_key(&self, handle: Handle) -> Outcome<OpenKey> {
         self.session.state().prefetch(&[Query::Key(handle.0)]);
-        let user = self.user()?;
+        let user = self.require_crypto_user()?;
         self.open_visible(handle, user.cluster_key, Viewer::CryptoUser(user.id))
     }
 
     /// Decrypts a key for a crypto officer, who may see all keys.
     pub(crate) fn open_key_as_officer(&self, handle: Handle) -> Outcome<OpenKey> {
-        self.open_visible(handle, self.officer()?.cluster_key, Viewer::Officer)
+        self.open_visible(handle, self.require_officer()?.cluster_key, Viewer::Officer)
     }
 
     /// Decrypts a key, or takes it from the cache. Fails unless `viewer` can see the key and a
@@ -271,7 +271,7 @@ impl Admitted<'_> {
     /// Like `open_key`, but fails unless the user owns the key.
     pub(crate) fn open_own_key(&self, handle: Handle) -> Outcome<OpenKey> {
         let open = self.open_key(handle)?;
-        match self.user()?.id {
+        match self.require_crypto_user()?.id {
             user if user == open.key.owner => Ok(open),
             GUEST => Err(ReturnCode::NOT_LOGGED_IN.into()),
             _ => Err(ReturnCode::ACCESS_DENIED.into()),

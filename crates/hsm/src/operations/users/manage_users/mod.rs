@@ -97,7 +97,7 @@ impl Admitted<'_> {
     ) -> Answer<()> {
         self.prepare_new_user_event(LoginType::of(user_type), name);
         self.answering_everywhere(|hsm| {
-            hsm.officer()?;
+            hsm.require_officer()?;
             if !matches!(user_type, UserType::CryptoUser | UserType::CryptoOfficer) {
                 return Err(ReturnCode::INVALID_USER_TYPE.into());
             }
@@ -149,7 +149,7 @@ impl Admitted<'_> {
             let is_own_account = id == login.user;
             if !is_own_account {
                 // Fails unless an officer is logged in.
-                hsm.officer()?;
+                hsm.require_officer()?;
             }
 
             let user_type = type_after_password_change(old_type)?;
@@ -181,7 +181,7 @@ impl Admitted<'_> {
     pub fn delete_user(&mut self, login_type: LoginType, name: &str) -> Answer<()> {
         self.prepare_user_event(Action::DeleteUser, login_type, name);
         self.answering_everywhere(|hsm| {
-            let officer = hsm.officer()?.id;
+            let officer = hsm.require_officer()?.id;
             let node = hsm.nodes.session_node();
             let rows = hsm.session.state().read().users_on(node)?;
             let id = find_user_by_name(&rows, login_type, name)?.id;
@@ -209,7 +209,7 @@ impl Admitted<'_> {
     /// Fails with 0xce (unknown user) if the node has no such user.
     pub fn unlock_user(&mut self, name: &str) -> Answer<()> {
         self.answering_everywhere(|hsm| {
-            hsm.officer()?;
+            hsm.require_officer()?;
             let node = hsm.nodes.session_node();
             let rows = hsm.session.state().read().users_on(node)?;
             let user = rows.iter().find(|row| row.name.eq_ignore_ascii_case(name));
@@ -227,7 +227,7 @@ impl Admitted<'_> {
     /// if `target` already has a user with this ID or name.
     pub fn copy_user(&mut self, user: UserId, target: NodeId) -> Answer<()> {
         self.answering_everywhere(|hsm| {
-            hsm.officer()?;
+            hsm.require_officer()?;
             let source = hsm.nodes.session_node();
             // This lookup is only for the audit log. The transaction reports a missing user.
             let rows = hsm.session.state().read().users_on(source)?;
