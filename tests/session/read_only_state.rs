@@ -143,3 +143,19 @@ fn read_only_backup_with_a_wal_names_its_missing_shm_file() {
     assert!(errors.contains("backup/cluster.sqlite-shm is missing"), "{errors}");
     assert!(list_keys(0o700).succeeded().contains("kept"));
 }
+
+#[test]
+fn read_only_cluster_opens_with_any_number_of_leading_slashes() {
+    let scratch = Scratch::new();
+    scratch.as_user(&["--state", "state"], "genECCKeyPair -i 2 -l x\n");
+    let state = scratch.path("state");
+    set_owner_and_mode(&scratch.path(""), 0o700);
+    set_owner_and_mode(&state, 0o700);
+    set_owner_and_mode(&state.join("cluster.sqlite"), 0o400);
+
+    for extra_slashes in ["", "/", "//"] {
+        let path = format!("{extra_slashes}{}", state.display());
+        let found = run(&scratch, &["--state", &path, "--login", "findKey"]).succeeded();
+        assert!(found.contains("6, 7"), "{path}: {found}");
+    }
+}

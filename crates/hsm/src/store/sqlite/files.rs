@@ -86,11 +86,12 @@ fn open_read_only(database: &Path) -> Result<Connection, Error> {
     Ok(Connection::open_with_flags(uri, flags)?)
 }
 
-/// Returns a `file:` URI with the percent-encoded `path`.
+/// Returns a `file:` URI with the percent-encoded `path`. Slashes are encoded too, because SQLite
+/// would read a host name after a leading `//`.
 fn file_uri(path: &Path) -> String {
     let mut uri = String::from("file:");
     for byte in path.as_os_str().as_encoded_bytes() {
-        if byte.is_ascii_alphanumeric() || b"/.-_".contains(byte) {
+        if byte.is_ascii_alphanumeric() || b".-_".contains(byte) {
             uri.push(char::from(*byte));
         } else {
             uri += &format!("%{byte:02x}");
