@@ -4,7 +4,7 @@ use base64ct::{Base64, Encoding};
 use serde_json::{Value, json};
 
 use super::{ADMIN, ALICE, Cluster, OWNER, Response, User};
-use crate::support::{LOGIN, keys};
+use crate::support::{Finished, LOGIN, keys};
 
 fn read(cluster: &Cluster, file: &str) -> Value {
     serde_json::from_str(&cluster.scratch.read(file)).unwrap()
@@ -209,5 +209,72 @@ fn quorum_token_is_invalidated_when_its_session_logs_out_or_is_lost() {
                 );
             }
         }
+    }
+}
+
+const SECOND_ADMIN: User = ("admin", "admin2:admin_pwd");
+const GENERATE_USER_TOKEN: &str = "quorum token-sign generate --service user --token token";
+
+/// Creates a cluster with two admins, in which `OWNER` and `ADMIN` each have a token.
+fn cluster_with_tokens() -> Cluster {
+    let cluster = cluster_with_quorum_key();
+    cluster.succeed(ADMIN, "user create --username admin2 --role admin --password admin_pwd");
+    register(&cluster, ADMIN, "bob");
+    register(&cluster, SECOND_ADMIN, "trent");
+    cluster.succeed(ADMIN, "quorum token-sign set-quorum-value --service user --value 2");
+
+    generate(&cluster, "key-usage");
+    cluster.succeed(ADMIN, GENERATE_USER_TOKEN);
+    cluster
+}
+
+fn listed_tokens(cluster: &Cluster, user: User) -> Vec<Value> {
+    let response = cluster.succeed(user, "quorum token-sign list");
+    response.json["data"]["tokens"].as_array().unwrap().clone()
+}
+
+fn requesters(cluster: &Cluster, user: User) -> Vec<Value> {
+    listed_tokens(cluster, user).iter().map(|token| token["username"].clone()).collect()
+}
+
+#[test]
+fn only_admins_list_the_tokens_of_all_users() {
+    let cluster = cluster_with_tokens();
+    assert_eq!(requesters(&cluster, SECOND_ADMIN), ["example_user", "admin"]);
+    assert_eq!(listed_tokens(&cluster, OWNER), listed_tokens(&cluster, SECOND_ADMIN)[..1]);
+    assert_eq!(requesters(&cluster, ("crypto-user", "bob:example_pwd")), [""; 0]);
+}
+
+#[test]
+fn only_an_admin_with_scope_all_deletes_the_tokens_of_other_users() {
+    let cluster = cluster_with_tokens();
+    cluster.succeed(SECOND_ADMIN, GENERATE_USER_TOKEN);
+
+    cluster.succeed(ALICE, "quorum token-sign delete --scope all");
+    assert_eq!(requesters(&cluster, ADMIN), ["example_user", "admin", "admin2"]);
+
+    cluster.succeed(ADMIN, "quorum token-sign delete --scope user");
+    assert_eq!(requesters(&cluster, ADMIN), ["example_user", "admin2"]);
+
+    cluster.succeed(ADMIN, "quorum token-sign delete --scope all");
+    assert_eq!(requesters(&cluster, SECOND_ADMIN), [""; 0]);
+    assert_eq!(requesters(&cluster, OWNER), [""; 0]);
+}
+
+#[test]
+fn token_that_a_node_missed_is_inconsistent_although_another_admin_has_one_there() {
+    let cluster = cluster_with_tokens();
+    for node in 0..3 {
+        let mut command = cluster.scratch.command(&["--fault", &format!("node {node} down")]);
+        command.arg("cloudhsm-cli").args(GENERATE_USER_TOKEN.split(' '));
+        let (role, pin) = SECOND_ADMIN;
+        command.envs([("CLOUDHSM_ROLE", role), ("CLOUDHSM_PIN", pin)]);
+        Finished(command.output().unwrap()).succeeded();
+
+        assert_eq!(requesters(&cluster, ADMIN), ["example_user", "admin", "admin2"]);
+        let tokens = listed_tokens(&cluster, ADMIN);
+        assert_eq!(tokens[1]["cluster-coverage"], "full");
+        assert_eq!(tokens[2]["cluster-coverage"], "inconsistent");
+        cluster.succeed(SECOND_ADMIN, "quorum token-sign delete --scope user");
     }
 }

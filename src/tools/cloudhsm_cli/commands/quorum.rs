@@ -132,7 +132,7 @@ impl QuorumCommand {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
         let Self::TokenSign(command) = self;
         match command {
-            TokenSignCommand::Delete { scope: Scope::User | Scope::All } => delete(context),
+            TokenSignCommand::Delete { scope } => delete(context, scope),
             TokenSignCommand::Generate(command) => command.run(context),
             TokenSignCommand::List => list(context),
             TokenSignCommand::ListQuorumValues => list_values(context),
@@ -174,10 +174,6 @@ fn service_name(service: Service, key: Handle) -> &'static str {
         Service::UseKey => "key-usage",
         Service::ManageKey => "key-management",
     }
-}
-
-fn service_name_of(token: &Token) -> &'static str {
-    service_name(token.service, token.key)
 }
 
 fn list_values(context: &mut Context<'_>) -> CommandResult {
@@ -251,56 +247,66 @@ fn key_token(
     Ok(QuorumFile::new(service_name(service, key), Some(reference(key)), &token.record))
 }
 
-fn delete(context: &mut Context<'_>) -> CommandResult {
+fn delete(context: &mut Context<'_>, scope: Scope) -> CommandResult {
     if context.is_admin() {
-        context
-            .connection
-            .on_each_node(Operation::Token, |node| node.delete_tokens(DeleteTokens::AllOfUser))?;
+        context.connection.on_each_node(Operation::Token, |node| match scope {
+            Scope::User => node.delete_tokens(DeleteTokens::AllOfUser),
+            Scope::All => node.delete_all_tokens(),
+        })?;
     } else {
+        // Crypto users can delete only their own tokens, whatever the scope.
         context.begin(Operation::Token).delete_tokens(DeleteTokens::AllOfUser).into_result()?;
     }
     success("Deletion of quorum token(s) successful")
 }
 
 fn list(context: &mut Context<'_>) -> CommandResult {
-    let tokens =
-        if context.is_admin() { list_admin_tokens(context)? } else { list_key_tokens(context)? };
+    let tokens_by_node = if context.is_admin() {
+        context.connection.on_each_node(Operation::Token, |node| node.list_all_tokens())?
+    } else {
+        vec![context.begin(Operation::Token).list_tokens().into_result()?]
+    };
+
+    let mut tokens = Vec::new();
+    for (index, node_tokens) in tokens_by_node.iter().enumerate() {
+        for info in node_tokens {
+            let earlier_nodes = &tokens_by_node[..index];
+            let is_listed = earlier_nodes.iter().any(|node| has_counterpart(node, &info.token));
+            if !is_listed {
+                tokens.push(describe(info, &tokens_by_node));
+            }
+        }
+    }
     success(Tokens { tokens })
 }
 
-fn list_key_tokens(context: &mut Context<'_>) -> Result<Vec<ListedToken>, Failure> {
-    let tokens = context.begin(Operation::Token).list_tokens().into_result()?;
-    let listed = tokens.into_iter().map(|info| ListedToken::Key {
-        username: info.requester.to_lowercase(),
-        service: service_name_of(&info.token),
-        key_reference: reference(info.token.key),
-        minimum_token_count: info.m_value,
-    });
-    Ok(listed.collect())
-}
-
-/// Lists the first node's tokens, and whether every node has a token for the same service.
-fn list_admin_tokens(context: &mut Context<'_>) -> Result<Vec<ListedToken>, Failure> {
-    let tokens_by_node =
-        context.connection.on_each_node(Operation::Token, |request| request.list_tokens())?;
-    let Some(first_node_tokens) = tokens_by_node.first() else { return Ok(Vec::new()) };
-
-    let mut listed = Vec::new();
-    for info in first_node_tokens {
-        let service = service_name_of(&info.token);
-        let is_everywhere = tokens_by_node.iter().all(|tokens| has_token_for(tokens, service));
-        listed.push(ListedToken::Admins {
-            username: info.requester.to_lowercase(),
+fn describe(info: &TokenInfo, tokens_by_node: &[Vec<TokenInfo>]) -> ListedToken {
+    let token = &info.token;
+    let username = info.requester.to_lowercase();
+    let service = service_name(token.service, token.key);
+    if !token.service.is_officers() {
+        return ListedToken::Key {
+            username,
             service,
-            approvals_required: info.m_value,
-            number_of_approvals: info.approvers.len(),
-            token_timeout_seconds: info.time_left / 1000,
-            cluster_coverage: if is_everywhere { "full" } else { "inconsistent" },
-        });
+            key_reference: reference(token.key),
+            minimum_token_count: info.m_value,
+        };
     }
-    Ok(listed)
+
+    let is_everywhere = tokens_by_node.iter().all(|node| has_counterpart(node, token));
+    ListedToken::Admins {
+        username,
+        service,
+        approvals_required: info.m_value,
+        number_of_approvals: info.approvers.len(),
+        token_timeout_seconds: info.time_left / 1000,
+        cluster_coverage: if is_everywhere { "full" } else { "inconsistent" },
+    }
 }
 
-fn has_token_for(tokens: &[TokenInfo], service: &str) -> bool {
-    tokens.iter().any(|info| service_name_of(&info.token) == service)
+/// Whether a node has a token for the same user, service and key. Each node issues its own token to
+/// an admin, so the tokens themselves differ.
+fn has_counterpart(node_tokens: &[TokenInfo], token: &Token) -> bool {
+    let subject = |token: &Token| (token.requester, token.service, token.key);
+    node_tokens.iter().any(|info| subject(&info.token) == subject(token))
 }

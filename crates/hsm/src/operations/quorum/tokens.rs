@@ -256,52 +256,84 @@ impl Admitted<'_> {
         })
     }
 
+    /// Atomically deletes all users' tokens. Requires an officer.
+    pub fn delete_all_tokens(&mut self) -> Answer<()> {
+        self.prepare_current_user_event(Action::DeleteToken);
+        self.answering_everywhere(|hsm| {
+            hsm.require_officer()?;
+            let node = hsm.nodes.session_node();
+            let now = hsm.nodes.now();
+            let UserChange { change, .. } = hsm.session.change_as_user(node)?;
+
+            for row in change.read().tokens()? {
+                change.delete_token(row.id)?;
+            }
+
+            hsm.pending_event.write(&change, now, &hsm.nodes.everywhere(ReturnCode::SUCCESS))?;
+            Ok(change.commit()?)
+        })
+    }
+
     /// Lists quorum tokens, oldest first. Crypto users get the tokens for the keys that they can
     /// see, and officers get the tokens that they requested on the session's node. Expired tokens
     /// from other sessions are omitted.
     pub fn list_tokens(&mut self) -> Answer<Vec<TokenInfo>> {
         self.answering_everywhere(|hsm| {
-            let is_officer = hsm.check_approver()? == UserType::CryptoOfficer;
-            let login = hsm.login()?;
-            let node = hsm.nodes.session_node();
-            let now = hsm.nodes.now();
-            let view = hsm.session.state().read();
-            let users = view.users()?;
-
-            let mut infos = Vec::new();
-            for StoredToken { token, approvers, .. } in load(&view, &login.cluster_key)? {
-                let time_left = token.time_left(now);
-                let is_from_this_session = Some(token.session) == login.session;
-                if time_left == 0 && !is_from_this_session {
-                    continue;
-                }
-
-                let is_visible = if token.service.is_officers() {
-                    is_officer && token.requester == login.user && token.is_valid_on(node)
-                } else {
-                    // A token for a key concerns only crypto users.
-                    !is_officer
-                };
-                if !is_visible {
-                    continue;
-                }
-
-                let quorum = match hsm.quorum(token.service, token.key) {
-                    // The user can't see the token's key.
-                    Err(refusal) if refusal.is(ReturnCode::INVALID_HANDLE) => continue,
-                    quorum => quorum?,
-                };
-
-                infos.push(TokenInfo {
-                    requester: name_of(token.requester, &users),
-                    token,
-                    approvers: approvers.iter().map(|id| name_of(*id, &users)).collect(),
-                    m_value: quorum.m_value,
-                    time_left,
-                });
+            if hsm.check_approver()? == UserType::CryptoOfficer {
+                let officer = hsm.login()?.user;
+                hsm.describe_tokens(|token| {
+                    token.service.is_officers() && token.requester == officer
+                })
+            } else {
+                hsm.describe_tokens(|token| !token.service.is_officers())
             }
-            Ok(infos)
         })
+    }
+
+    /// Like [`Admitted::list_tokens`], but lists all users' tokens on the session's node, including
+    /// those for keys. Requires an officer.
+    pub fn list_all_tokens(&mut self) -> Answer<Vec<TokenInfo>> {
+        self.answering_everywhere(|hsm| {
+            hsm.require_officer()?;
+            hsm.describe_tokens(|_| true)
+        })
+    }
+
+    /// Describes the wanted tokens among those that are valid on the session's node.
+    fn describe_tokens(&self, is_wanted: impl Fn(&Token) -> bool) -> Outcome<Vec<TokenInfo>> {
+        let login = self.login()?;
+        let node = self.nodes.session_node();
+        let now = self.nodes.now();
+        let view = self.session.state().read();
+        let users = view.users()?;
+
+        let mut infos = Vec::new();
+        for StoredToken { token, approvers, .. } in load(&view, &login.cluster_key)? {
+            if !is_wanted(&token) || !token.is_valid_on(node) {
+                continue;
+            }
+
+            let time_left = token.time_left(now);
+            let is_from_this_session = Some(token.session) == login.session;
+            if time_left == 0 && !is_from_this_session {
+                continue;
+            }
+
+            let quorum = match self.quorum(token.service, token.key) {
+                // The user can't see the token's key.
+                Err(refusal) if refusal.is(ReturnCode::INVALID_HANDLE) => continue,
+                quorum => quorum?,
+            };
+
+            infos.push(TokenInfo {
+                requester: name_of(token.requester, &users),
+                token,
+                approvers: approvers.iter().map(|id| name_of(*id, &users)).collect(),
+                m_value: quorum.m_value,
+                time_left,
+            });
+        }
+        Ok(infos)
     }
 
     /// Checks that the user may work with quorum tokens, and returns in which role.
@@ -341,7 +373,7 @@ impl Admitted<'_> {
             return officers_quorum(&view, &login.cluster_key, (service, handle));
         }
 
-        let key = self.open_key(handle)?.key;
+        let key = self.open_key_in_any_role(handle)?.key;
         let m_value = self.session.client().m_value(&key, service);
         Ok(Quorum { m_value, users: users_of(&key), approver: UserType::CryptoUser })
     }

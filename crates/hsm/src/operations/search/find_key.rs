@@ -194,16 +194,11 @@ impl Admitted<'_> {
     /// Fails with 0xa8 (invalid handle) if the key doesn't exist or the user can't see it.
     #[must_use]
     pub fn describe_key(&self, handle: Handle) -> Answer<Key> {
-        let look_up = || {
-            let key = if self.is_officer()? {
-                self.open_key_as_officer(handle)?.key
-            } else {
-                self.open_key(handle)?.key
-            };
-            let nodes = self.nodes.held_on(&key, ReturnCode::NOT_SYNCHRONIZED);
-            Ok((key, nodes))
-        };
-        self.answer_lookup(look_up())
+        let outcome = self.open_key_in_any_role(handle).map(|open| {
+            let nodes = self.nodes.held_on(&open.key, ReturnCode::NOT_SYNCHRONIZED);
+            (open.key, nodes)
+        });
+        self.answer_lookup(outcome)
     }
 
     /// Like [`Admitted::find_key`], but returns each key's attributes, without its material. Token

@@ -232,6 +232,11 @@ impl Admitted<'_> {
         self.open_visible(handle, self.require_officer()?.cluster_key, Viewer::Officer)
     }
 
+    /// Decrypts a key that the logged-in crypto user or officer may see.
+    pub(crate) fn open_key_in_any_role(&self, handle: Handle) -> Outcome<OpenKey> {
+        if self.is_officer()? { self.open_key_as_officer(handle) } else { self.open_key(handle) }
+    }
+
     /// Decrypts a key, or takes it from the cache. Fails unless `viewer` can see the key and a
     /// responding node holds it.
     fn open_visible(
