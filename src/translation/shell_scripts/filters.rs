@@ -6,6 +6,8 @@
 use std::fmt::Display;
 
 use regex::{Captures, Regex, RegexBuilder};
+use regex_syntax::ast::Ast;
+use regex_syntax::ast::parse::Parser;
 
 use super::samples::{Sample, ToolOutput};
 use kmu_hsm::settings::Firmware;
@@ -211,26 +213,47 @@ fn grep(options: &[&str], pattern: &str, text: &str) -> Option<Filtered> {
 }
 
 /// Compiles a `grep` pattern, with the group `printed` around the part that `-o` prints.
+/// Returns `None` if that group would change the pattern's meaning.
 fn grep_regex(pattern: &str, flags: &str) -> Option<Regex> {
+    // The `regex` crate supports neither `A\KB` nor `(?<=A)B`, so match `A` outside the group.
     let converted = if flags.contains('P')
-        && let Some((before, printed)) = split_lookbehind(pattern)
+        && let Some((before, printed)) = pattern.split_once(r"\K")
     {
-        // Give up if the split is inside a group, which leaves `before` with an unclosed `(`.
-        if Regex::new(before).is_err() {
+        if !is_sequence(before) || !is_sequence(printed) {
+            return None;
+        }
+        format!("{before}(?<printed>{printed})")
+    } else if flags.contains('P')
+        && let Some(lookbehind) = pattern.strip_prefix("(?<=")
+    {
+        let (before, printed) = lookbehind.split_once(')')?;
+        if !is_valid(before) || !is_sequence(printed) {
             return None;
         }
         format!("(?:{before})(?<printed>{printed})")
-    } else if flags.contains(['P', 'E']) {
-        format!("(?<printed>{pattern})")
     } else {
-        format!("(?<printed>{})", from_basic_regex(pattern)?)
+        let printed = if flags.contains(['P', 'E']) {
+            pattern.to_owned()
+        } else {
+            from_basic_regex(pattern)?
+        };
+        if !is_valid(&printed) {
+            return None;
+        }
+        format!("(?<printed>{printed})")
     };
     RegexBuilder::new(&converted).case_insensitive(flags.contains('i')).build().ok()
 }
 
-/// Splits `A\KB` or `(?<=A)B` into `A` and `B`. The `regex` crate supports neither form.
-fn split_lookbehind(pattern: &str) -> Option<(&str, &str)> {
-    pattern.split_once(r"\K").or_else(|| pattern.strip_prefix("(?<=")?.split_once(')'))
+/// Whether `pattern` is valid by itself. An unbalanced one, such as `a)|(b`, may become valid in a
+/// group.
+fn is_valid(pattern: &str) -> bool {
+    Parser::new().parse(pattern).is_ok()
+}
+
+/// Whether `pattern` is valid and has no top-level `|`, so that it can be joined to another one.
+fn is_sequence(pattern: &str) -> bool {
+    Parser::new().parse(pattern).is_ok_and(|ast| !matches!(ast, Ast::Alternation(_)))
 }
 
 /// Simulates `awk -F X '/PATTERN/ {print $N}'`.
@@ -315,11 +338,38 @@ fn from_basic_regex(pattern: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
+
+    proptest! {
+        #[test]
+        fn grep_never_panics(pattern in r"([ax()|?]|\\[K()|]|\(\?<=){0,6}", option in "-o[EP]?") {
+            grep(&[&option], &pattern, "abc\n");
+        }
+    }
+
+    #[test]
+    fn lookbehind_in_one_alternative_is_not_simulated() {
+        for pattern in [r"a\Kb|c", r"c|a\Kb", "(?<=a)b|c"] {
+            assert!(grep(&["-oP"], pattern, "abc\n").is_none(), "{pattern}");
+        }
+    }
+
+    #[test]
+    fn unbalanced_grep_pattern_is_not_simulated() {
+        for (option, pattern) in
+            [("-oE", "x)|(a"), ("-qE", "a)(b"), ("-o", r"x\)\|\(a"), ("-oP", r"a\Kx)|(b")]
+        {
+            assert!(grep(&[option], pattern, "abc\n").is_none(), "{pattern}");
+        }
+    }
 
     #[test]
     fn grep_prints_only_what_follows_the_lookbehind() {
-        for pattern in [r"ab\Kc", r"(a)b\Kc", r"(x)?ab\K(c)", "(?<=ab)c"] {
+        for pattern in
+            [r"ab\Kc", r"(a)b\Kc", r"(x)?ab\K(c)", "(?<=ab)c", r"(x|b)\K[|c]", "(?<=x|b)c"]
+        {
             assert_eq!(grep(&["-oP"], pattern, "abc\n").unwrap().text, "c\n", "{pattern}");
         }
     }
