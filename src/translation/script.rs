@@ -227,10 +227,11 @@ pub fn comment_lines(comment: &str, indent: &str) -> String {
 }
 
 /// Splits a long command into lines joined by backslashes. Each line break goes in front of an
-/// option that starts with `--`.
+/// option that starts with `--`, but never inside a nested command.
 pub fn command_lines(command: &str, indent: &str) -> String {
     let tree = Tree::read(command);
-    let options = tree.all("word").filter(|at| tree.text(*at).starts_with("--"));
+    let words = tree.outer_commands().flat_map(|at| tree.words(at));
+    let options = words.filter(|at| tree.text(*at).starts_with("--"));
     let spaces = options.filter_map(|at| tree.start(at).checked_sub(1));
     break_at(command, spaces, WIDTH - 2 - indent.len().min(WIDTH / 2), 0)
         .join(&format!(" \\\n{indent}  "))

@@ -399,6 +399,13 @@ impl<'a> Tree<'a> {
         (0..self.nodes.len()).filter(move |at| self.kind(*at) == kind)
     }
 
+    /// The commands that aren't nested in another command's words or redirections, as the `b` in
+    /// `a "$(b)"` is.
+    pub fn outer_commands(&self) -> impl Iterator<Item = usize> + '_ {
+        const ENCLOSING: [&str; 3] = ["command", "declaration_command", "file_redirect"];
+        self.all("command").filter(|at| self.nearest_ancestor(*at, &ENCLOSING).is_none())
+    }
+
     /// Finds nodes by their text. `kind` must be `word`, `command_name` or `variable_name`.
     pub fn named(&self, kind: &'static str, name: &str) -> impl Iterator<Item = usize> {
         let named = self.names.get(name).into_iter().flatten().copied();

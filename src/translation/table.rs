@@ -108,11 +108,11 @@ pub fn translate_words(
 }
 
 /// Rewrites `--option value` as `--option=value` if the value may start with a hyphen, because
-/// `cloudhsm-cli` would parse it as an option.
+/// `cloudhsm-cli` would parse it as an option. Nested commands stay as they are.
 fn with_attached_values(command: &str) -> String {
     let tree = Tree::read(command);
     let mut rewritten = command.to_owned();
-    for at in tree.all("command") {
+    for at in tree.outer_commands() {
         let mut words = tree.words(at);
         while let Some(word) = words.next() {
             let takes_value = tree.text(word).starts_with("--") && tree.text(word) != "--verbose";

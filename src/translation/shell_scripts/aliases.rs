@@ -52,9 +52,21 @@ pub fn new_value(invocation: &Invocation, kind: &str) -> String {
     let command = format!("{env}{login}{program}");
     match kind {
         "array" => format!("({})", command.trim_end()),
-        "string" | "raw_string" => format!("\"{}\"", command.trim_end().replace('"', "")),
+        "string" | "raw_string" => format!("\"{}\"", without_outer_quotes(command.trim_end())),
         _ => command,
     }
+}
+
+/// Removes the double quotes from `command`, except for those inside a substitution.
+fn without_outer_quotes(command: &str) -> String {
+    let tree = Tree::read(command);
+    let mut unquoted = command.to_owned();
+    for (offset, _) in command.rmatch_indices('"') {
+        if tree.nearest_ancestor(tree.node_at(offset), &["command_substitution"]).is_none() {
+            unquoted.remove(offset);
+        }
+    }
+    unquoted
 }
 
 /// Returns the command that makes up a function's whole body. It may be followed by redirections of

@@ -362,6 +362,13 @@ impl CallTranslator<'_, '_, '_> {
         if !invocation.covers(words) || !invocation.takes_variables {
             return false;
         }
+        // Indenting the subshell would change an assignment or a word that spans several lines.
+        let mut parts = tree.parts(at).filter(|part| tree.nodes[*part].role != "redirect");
+        let is_indented = !tree.indent(tree.start(at)).is_empty();
+        if is_indented && parts.any(|part| tree.text(part).contains('\n')) {
+            return false;
+        }
+
         let Some(input) = SessionInput::from_command(tree, at) else { return false };
         let (text, syntax) = input.text();
 

@@ -207,8 +207,8 @@ fn output_of_command(
             supplied_by(tree, input)
         }
         ("sleep" | "true" | ":", []) => Some(FedText::default()),
-        ("echo", []) => echo(tree, &heredoc_words(tree, &arguments)?).map(FedText::new),
-        ("printf", []) => printf(&heredoc_words(tree, &arguments)?).map(FedText::new),
+        ("echo", []) => echo(tree, &arguments).map(FedText::new),
+        ("printf", []) => printf(tree, &arguments).map(FedText::new),
         _ => None,
     }
 }
@@ -217,8 +217,17 @@ fn heredoc_words(tree: &Tree<'_>, nodes: &[usize]) -> Option<Vec<String>> {
     nodes.iter().map(|node| word(tree, *node)).collect()
 }
 
-/// Simulates `echo`. The arguments and the result are escaped as in a here-document.
-fn echo(tree: &Tree<'_>, arguments: &[String]) -> Option<String> {
+/// Whether an expansion in the word at node `at` contains one of `characters`. `echo` and `printf`
+/// see only the expansion's value, so their simulations must not interpret its text.
+fn expansion_contains(tree: &Tree<'_>, at: usize, characters: &[char]) -> bool {
+    const EXPANSIONS: [&str; 3] = ["command_substitution", "arithmetic_expansion", "expansion"];
+    tree.subtree(at)
+        .any(|node| EXPANSIONS.contains(&tree.kind(node)) && tree.text(node).contains(characters))
+}
+
+/// Simulates `echo` with the arguments at `nodes`. The result is escaped as in a here-document.
+fn echo(tree: &Tree<'_>, nodes: &[usize]) -> Option<String> {
+    let arguments = heredoc_words(tree, nodes)?;
     let option_count = arguments.iter().take_while(|argument| is_echo_option(argument)).count();
     let options = arguments[..option_count].concat();
     let mut text = arguments[option_count..].join(" ");
@@ -232,7 +241,14 @@ fn echo(tree: &Tree<'_>, arguments: &[String]) -> Option<String> {
     if depends_on_shell && !tree.is_bash() {
         return None;
     }
-    if options.contains('e') { interpret_escapes(&text) } else { Some(text) }
+
+    if !options.contains('e') {
+        return Some(text);
+    }
+    if nodes.iter().any(|node| expansion_contains(tree, *node, &['\\'])) {
+        return None;
+    }
+    interpret_escapes(&text)
 }
 
 fn is_echo_option(word: &str) -> bool {
@@ -240,7 +256,12 @@ fn is_echo_option(word: &str) -> bool {
 }
 
 /// Simulates `printf`, which repeats its format for as long as that uses up values.
-fn printf(arguments: &[String]) -> Option<String> {
+fn printf(tree: &Tree<'_>, nodes: &[usize]) -> Option<String> {
+    if expansion_contains(tree, *nodes.first()?, &['%', '\\']) {
+        return None;
+    }
+
+    let arguments = heredoc_words(tree, nodes)?;
     let mut values = arguments.iter().map(String::as_str);
     let format = interpret_escapes(values.next()?)?;
 

@@ -89,15 +89,15 @@ impl Invocation {
     fn format_wrappers(&self, wrappers: &[ShellWord]) -> String {
         let mut prefix = String::new();
         for word in wrappers {
+            let repeats_option = word.is("-E") && prefix.ends_with("sudo -E ");
             if word.is("sudo") && self.takes_variables {
                 // Without `-E`, `sudo` would drop the login variables.
                 prefix += "sudo -E ";
-            } else {
+            } else if !repeats_option {
                 prefix += &format!("{} ", word.written);
             }
         }
-        // The original may have had `-E` already.
-        prefix.replace("-E -E ", "-E ")
+        prefix
     }
 }
 

@@ -4,6 +4,7 @@
 //! fully translated, so its translation must refuse to run until someone finishes it by hand.
 
 mod guarantee;
+mod substitutions;
 mod variations;
 
 use std::fs::{self, File};
