@@ -1,6 +1,9 @@
-//! Explains why a request failed, for the SDK 3 tools and `kmu cluster`.
+//! Explains why a request failed, for the tools and `kmu cluster`.
+
+use std::path::Path;
 
 use crate::shell::Hint;
+use kmu_cluster_setup::key_file::Unusable;
 use kmu_cluster_setup::suggestion;
 use kmu_hsm::names::KEY_ENCRYPTION_KEY;
 use kmu_hsm::return_code::ReturnCode;
@@ -50,14 +53,28 @@ pub fn explanation(status: &Status) -> Option<Hint> {
 
 /// Appends instructions for turning off FIPS mode to `refusal`.
 pub fn fips_mode(refusal: &str) -> Hint {
-    let file = suggestion::unused_name("no-fips", "toml");
-    Hint::with_command(
-        format!(
-            "{refusal}; to turn FIPS mode off, restart kmu with a cluster file such as this one"
-        ),
-        format!("echo 'fips_mode = false' > {file}; {} --cluster {file}", suggestion::kmu()),
-    )
-    .with_cause(refusal)
+    let text = format!(
+        "{refusal}; to turn FIPS mode off, restart kmu with a cluster file such as this one"
+    );
+    let kmu = suggestion::kmu();
+    let hint = |file: &str| {
+        let command =
+            format!("(set -C; echo 'fips_mode = false' > {file}); {kmu} --cluster {file}");
+        Hint::with_command(&text, command)
+    };
+
+    let unused_name = suggestion::unused_name("no-fips", "toml");
+    hint(&unused_name).with_cause(refusal).with_stable_text(hint("no-fips.toml").to_string())
+}
+
+/// Explains why `file` has no usable key, with the command that converts it, if there is one.
+pub fn unusable_key(file: &Path, unusable: &Unusable) -> Hint {
+    let file = file.display();
+    let hint = match unusable.split_command() {
+        (reason, Some(command)) => Hint::with_command(format!("{file}: {reason}"), command),
+        (reason, None) => format!("{file}: {reason}").into(),
+    };
+    hint.with_stable_text(format!("{file}: {}", unusable.json_message()))
 }
 
 /// Formats the return code's message, followed by any explanation in parentheses.

@@ -6,7 +6,7 @@ use std::os::unix::fs::{MetadataExt, symlink};
 use kmu_hsm::crypto::{numbers, pem};
 
 use crate::support::rng::{Rng, repetitions};
-use crate::support::{Finished, LOGIN, Scratch, keys};
+use crate::support::{Finished, LOGIN, Scratch, keys, user_entry};
 use crate::text_encodings::for_each_encoding;
 
 const PUBLIC: &str = "importPubKey";
@@ -301,6 +301,86 @@ fn mgmt_util_names_the_cause_only_on_standard_error() {
         let finished = scratch.run(&["--ephemeral", "cloudhsm_mgmt_util"], lines);
         assert!(finished.stdout().contains(output), "{}", finished.stdout());
         assert!(finished.stderr().contains(cause), "{}", finished.stderr());
+    }
+}
+
+const CLI_IMPORT: &str =
+    "cloudhsm-cli key import pem --path input --label x --key-type-class rsa-public";
+const REGISTER: &str =
+    "loginHSM CO admin admin_pwd\nregisterQuorumPubKey CO admin token token input\n";
+
+/// The arguments and input of each session that prints on standard output why `input` isn't a
+/// public key.
+const SESSIONS: [(&str, &str); 4] = [
+    ("cloudhsm_mgmt_util", REGISTER),
+    (CLI_IMPORT, ""),
+    ("--login --output json", "importPubKey -l x -f input\n"),
+    ("--cluster cluster.toml cloudhsm-cli user list", ""),
+];
+
+/// Creates the files that `SESSIONS` read, with what `script` prints as `input`.
+fn session_files(script: &str) -> Scratch {
+    let scratch = Scratch::new();
+    scratch.write("input", make(script));
+    scratch.write("token", "x");
+    scratch.write("cluster.toml", user_entry("admin", "CO") + "quorum_public_key = 'input'\n");
+    scratch
+}
+
+fn run_session(scratch: &Scratch, (arguments, lines): (&str, &str)) -> Finished {
+    pipe(scratch, lines, &format!("'{}' --ephemeral {arguments}", env!("CARGO_BIN_EXE_kmu")))
+}
+
+/// Pipes `lines` to a shell command, which gets `cloudhsm-cli`'s credentials.
+fn pipe(scratch: &Scratch, lines: &str, command: &str) -> Finished {
+    let login = "CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=example_user:example_pwd";
+    Finished(scratch.shell(&format!("printf '{lines}' | {login} {command}")))
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn taken_name_changes_only_the_command_on_standard_error() {
+    for (script, stem) in [
+        ("cat encrypted.pem", "public"),
+        ("escaped rsa.pub", "key"),
+        ("sed 's/^/ /' rsa.pub rsa.pem", "converted-input"),
+    ] {
+        for session in SESSIONS {
+            let scratch = session_files(script);
+            let output = run_session(&scratch, session).stdout();
+            assert!(
+                output.contains("set -C; ") && output.contains(&format!("> {stem}.pem)")),
+                "{output}"
+            );
+
+            scratch.write(&format!("{stem}.pem"), "unrelated");
+            let finished = run_session(&scratch, session);
+            assert_eq!(finished.stdout(), output);
+            Finished(scratch.shell(&suggested_command(&finished.stderr()))).succeeded();
+            import(&scratch, PUBLIC, &format!("{stem}-2.pem")).succeeded();
+        }
+    }
+}
+
+#[test]
+fn cloudhsm_cli_repeats_the_conversion_without_json_escapes() {
+    let scratch = session_files("escaped rsa.pub");
+    let errors = run_session(&scratch, (CLI_IMPORT, "")).stderr();
+    Finished(scratch.shell(&suggested_command(&errors))).succeeded();
+    import(&scratch, PUBLIC, "key.pem").succeeded();
+}
+
+#[test]
+fn conversion_is_not_repeated_under_a_real_tools_name() {
+    let scratch = session_files("cat rsa.pem");
+    scratch.write("public.pem", "unrelated");
+    scratch.link("cloudhsm-cli");
+    scratch.link("cloudhsm_mgmt_util");
+
+    for (command, lines) in [(CLI_IMPORT, ""), ("cloudhsm_mgmt_util", REGISTER)] {
+        let finished = pipe(&scratch, lines, &format!("./{command}"));
+        assert!(finished.stdout().contains("> public.pem)"), "{}", finished.stdout());
+        assert!(!finished.stderr().contains("openssl"), "{}", finished.stderr());
     }
 }
 

@@ -8,7 +8,7 @@ use toml::de::{DeTable, ValueDeserializer};
 use zeroize::Zeroizing;
 
 use crate::clients::Clients;
-use crate::key_file::read_public_key;
+use crate::key_file::{Unusable, read_public_key};
 use crate::options::Options;
 use crate::profile::{
     DIALECTS, HSM_TYPES, LIBRARIES, Library, PROFILES, Profile, ProfileChoice, Word,
@@ -177,9 +177,17 @@ pub(crate) fn read_all(path: &Path, options: &Options) -> Result<(Description, E
 /// # Errors
 /// If the file can't be read or contains no such key. The message omits the path.
 pub fn read_quorum_key(path: &Path) -> Result<QuorumKey, String> {
+    read_quorum_key_with(path, |unusable| unusable.to_string())
+}
+
+/// Like [`read_quorum_key`], but `describe` words the error for a file without a public key.
+fn read_quorum_key_with(
+    path: &Path,
+    describe: impl FnOnce(Unusable) -> String,
+) -> Result<QuorumKey, String> {
     let content = own::open(path).and_then(|file| read_whole(file, MAX_TEXT_LENGTH));
     let content = content.map_err(|error| error.to_string())?;
-    let key = read_public_key(path, &content).map_err(|error| error.to_string())?;
+    let key = read_public_key(path, &content).map_err(describe)?;
     QuorumKey::new(&key).map_err(|error| error.to_string())
 }
 
@@ -205,7 +213,7 @@ fn parse_all(
         options.resolve(ProfileChoice { profile: file.profile, firmware: file.dialect });
     apply_nodes(file.node, file.session_node, &mut settings)?;
     if let Some(users) = file.user {
-        settings.users = parse_users(users, directory)?;
+        settings.users = parse_users(users, directory, options)?;
     }
     if let Some(handles) = file.first_handles {
         settings.first_handles = parse_handles(&handles)?;
@@ -318,7 +326,11 @@ fn parse_nodes(entries: Vec<NodeEntry>) -> Result<Vec<Node>, Error> {
     Ok(nodes)
 }
 
-fn parse_users(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialUser>, Error> {
+fn parse_users(
+    entries: Vec<UserEntry>,
+    directory: &Path,
+    options: &Options,
+) -> Result<Vec<InitialUser>, Error> {
     let mut users: Vec<InitialUser> = Vec::new();
     for UserEntry { name, user_type, password, quorum_public_key } in entries {
         if name.is_empty() || name.len() > MAX_NAME_LENGTH || name.contains(char::is_control) {
@@ -345,7 +357,7 @@ fn parse_users(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialU
         }
 
         let quorum_key = match quorum_public_key {
-            Some(file) => Some(read_user_key(&name, &directory.join(file))?),
+            Some(file) => Some(read_user_key(&name, &directory.join(file), options)?),
             None => None,
         };
         users.push(InitialUser { name, user_type, password, quorum_key });
@@ -357,8 +369,15 @@ fn parse_users(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialU
     Ok(users)
 }
 
-fn read_user_key(user: &str, file: &Path) -> Result<QuorumKey, Error> {
-    read_quorum_key(file).map_err(|reason| {
+fn read_user_key(user: &str, file: &Path, options: &Options) -> Result<QuorumKey, Error> {
+    // `cloudhsm-cli` prints a cluster file's errors on standard output.
+    let describe = |unusable: Unusable| {
+        if unusable.has_better_advice() {
+            (options.warn)(&format_args!("{}: {unusable}", file.display()));
+        }
+        unusable.json_message().to_owned()
+    };
+    read_quorum_key_with(file, describe).map_err(|reason| {
         Error::Content(format!("the public key {} of user {user}: {reason}", file.display()))
     })
 }

@@ -10,11 +10,12 @@ pub struct Hint {
     command: Option<String>,
     /// What a replay shows instead, if the advice doesn't apply there.
     cause: Option<String>,
+    stable_text: Option<String>,
 }
 
 impl Hint {
     pub fn with_command(text: impl Into<String>, command: impl Into<String>) -> Self {
-        Self { text: text.into(), command: Some(command.into()), cause: None }
+        Self { text: text.into(), command: Some(command.into()), cause: None, stable_text: None }
     }
 
     /// Sets the text that a replay shows in place of this hint.
@@ -32,6 +33,16 @@ impl Hint {
         }
     }
 
+    /// Sets what [`Hint::stable_text`] returns, for a hint that suggests an unused file name.
+    pub(crate) fn with_stable_text(self, text: String) -> Self {
+        Self { stable_text: Some(text), ..self }
+    }
+
+    /// The hint for standard output, which must not depend on unrelated files.
+    pub(crate) fn stable_text(&self) -> String {
+        self.stable_text.clone().unwrap_or_else(|| self.to_string())
+    }
+
     /// Prefixes the hint with a script's line number.
     pub(crate) fn at_line(&self, number: usize) -> Self {
         Self { text: format!("line {number}: {}", self.text), ..self.clone() }
@@ -40,7 +51,7 @@ impl Hint {
 
 impl<T: Into<String>> From<T> for Hint {
     fn from(text: T) -> Self {
-        Self { text: text.into(), command: None, cause: None }
+        Self { text: text.into(), command: None, cause: None, stable_text: None }
     }
 }
 

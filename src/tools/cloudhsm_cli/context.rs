@@ -6,8 +6,10 @@ use super::connection::Connection;
 use super::response::{CommandResult, Failure};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::input::words::Word;
+use crate::shell::presentation::Persona;
 use crate::shell::tool::{Console, NoAnswer};
 use crate::tools::base64;
+use crate::tools::error_hints;
 use kmu_client::request;
 use kmu_cluster_setup::read_whole::read_whole;
 use kmu_cluster_setup::{key_file, own};
@@ -165,8 +167,18 @@ impl Context<'_> {
 
     /// Reads a public key from a PEM file.
     pub fn read_public_key(&self, path: &Path) -> Result<PublicKey, Failure> {
-        key_file::read_public_key(path, &self.read(path)?)
-            .map_err(|error| Failure::new(format!("{}: {error}", path.display())))
+        key_file::read_public_key(path, &self.read(path)?).map_err(|unusable| {
+            let hint = error_hints::unusable_key(path, &unusable);
+
+            // JSON escapes a command's quotes, so repeat it in a form that can be pasted.
+            let (_, command) = unusable.split_command();
+            let is_kmu = self.console.presentation().persona == Persona::Kmu;
+            if is_kmu && (command.is_some() || unusable.has_better_advice()) {
+                Failure::with_advice(hint.stable_text(), hint)
+            } else {
+                Failure::new(hint.stable_text())
+            }
+        })
     }
 
     /// Reads the file at `path` if there is one, or else decodes `text` as Base64. `option` is the

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use crate::shell::Hint;
 use crate::shell::output::escape::escape_json;
 use crate::shell::tool::Console;
 use crate::tools::key_view::Numbering;
@@ -18,7 +19,7 @@ pub type CommandResult = Result<String, Failure>;
 pub struct Failure {
     reason: String,
     /// A hint printed on standard error, so that `reason` can keep the real tool's wording.
-    advice: Option<String>,
+    advice: Option<Box<Hint>>,
     /// Lets `kmu run` suggest one of its options.
     cause: Option<Cause>,
 }
@@ -52,8 +53,8 @@ impl Failure {
     }
 
     /// Creates a failure with `advice`, a hint that is printed separately on standard error.
-    pub fn with_advice(reason: impl Into<String>, advice: impl Into<String>) -> Self {
-        Self { reason: reason.into(), advice: Some(advice.into()), cause: None }
+    pub fn with_advice(reason: impl Into<String>, advice: impl Into<Hint>) -> Self {
+        Self { reason: reason.into(), advice: Some(Box::new(advice.into())), cause: None }
     }
 
     pub fn caused_by(self, cause: Cause) -> Self {
@@ -69,7 +70,7 @@ impl Failure {
 
         console.print_failure(&self.text());
         if let Some(advice) = &self.advice {
-            console.warn(advice);
+            console.advise(advice);
         }
     }
 
@@ -164,7 +165,8 @@ impl From<Status> for Failure {
         } else {
             message(&status)
         };
-        Self { reason, advice: advice(&status), cause: Cause::of_code(status.code) }
+        let advice = advice(&status).map(|text| Box::new(Hint::from(text)));
+        Self { reason, advice, cause: Cause::of_code(status.code) }
     }
 }
 

@@ -149,17 +149,6 @@ pub struct UnreadableKey {
     pub reason: Unusable,
 }
 
-impl UnreadableKey {
-    fn hint(&self) -> Hint {
-        let (reason, command) = self.reason.split_command();
-        let text = format!("{}: {reason}", self.file.display());
-        match command {
-            Some(command) => Hint::with_command(text, command),
-            None => text.into(),
-        }
-    }
-}
-
 pub struct HostWrapped {
     pub direction: HostWrap,
     /// Whether the command is `aesUnwrapPkcs8Buffer` rather than `aesWrapUnwrap`.
@@ -312,7 +301,9 @@ impl Reply {
             Self::TokenFileNotWritten(_, text) | Self::FakePemWritten(FakePem::NotOpened(text)) => {
                 Some(text.into())
             }
-            Self::UnreadablePublicKey(key) | Self::UnreadablePrivateKey(key) => Some(key.hint()),
+            Self::UnreadablePublicKey(key) | Self::UnreadablePrivateKey(key) => {
+                Some(error_hints::unusable_key(&key.file, &key.reason))
+            }
             Self::KeyFileNotRead(file, reason) => {
                 Some(format!("{}: {reason}", file.display()).into())
             }

@@ -74,6 +74,14 @@ pub struct Conversion {
     pub output: Output,
 }
 
+/// A conversion as shell commands, which differ only in the output file's name.
+pub struct Commands {
+    /// Writes to the default name, and fails if that is taken.
+    pub stable: String,
+    /// Writes to a name that is unused in the current directory.
+    pub working: String,
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Input {
     Text,
@@ -124,32 +132,39 @@ impl Conversion {
         Self { template, input, output: wanted.into() }
     }
 
-    /// The command that converts `file`, or `None` if it wouldn't work when pasted.
-    pub fn command(&self, file: &Path, content: &[u8]) -> Option<String> {
+    /// The commands that convert `file`, or `None` if they wouldn't work when pasted.
+    pub fn commands(&self, file: &Path, content: &[u8]) -> Option<Commands> {
         let path = pasteable_path(file)?;
         if self.input == Input::Text && !is_plain_text(content) {
             return None;
         }
 
+        let stem = match self.output {
+            Output::Public { stem } => stem.to_owned(),
+            Output::Private => converted_stem(file),
+        };
+        Some(Commands {
+            stable: self.command(&path, &format!("{stem}.pem")),
+            working: self.command(&path, &unused_name(&stem, "pem")),
+        })
+    }
+
+    fn command(&self, path: &str, output_name: &str) -> String {
         let input_options = match self.input {
             Input::Text => "-in FILE",
             Input::Der => "-inform DER -in FILE",
-        };
-        let output_name = match self.output {
-            Output::Public { stem } => unused_name(stem, "pem"),
-            Output::Private => unused_name(&converted_stem(file), "pem"),
         };
         // Insert the path last, because it may contain a placeholder.
         let command = self
             .template
             .replace("INPUT", input_options)
-            .replace("OUTPUT", &output_name)
-            .replace("FILE", &path);
+            .replace("OUTPUT", output_name)
+            .replace("FILE", path);
 
         // If the name is taken by the time the command runs, `set -C` makes `>` fail.
         match self.output {
-            Output::Public { .. } => Some(format!("(set -C; {command})")),
-            Output::Private => Some(format!("(umask 077; set -C; {command})")),
+            Output::Public { .. } => format!("(set -C; {command})"),
+            Output::Private => format!("(umask 077; set -C; {command})"),
         }
     }
 }

@@ -1,5 +1,8 @@
 //! Reads keys from PEM files. If a file has no usable key, the error names the cause and, where a
 //! simple one exists, suggests a command that converts the file.
+//!
+//! The full message is for standard error. Golden tests compare standard output, so the messages
+//! for it keep their wording, and name the same output file even if that exists.
 
 mod conversion;
 mod format;
@@ -23,8 +26,10 @@ pub struct Unusable {
     pub error: Error,
     explanation: String,
     command: Option<String>,
+    json_message: String,
     stable_message: String,
     is_refined: bool,
+    has_better_advice: bool,
 }
 
 impl Unusable {
@@ -34,6 +39,21 @@ impl Unusable {
         (&self.explanation, self.command.as_deref())
     }
 
+    /// The message for JSON on standard output.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn json_message(&self) -> &str {
+        &self.json_message
+    }
+
+    /// Whether the full message has advice that those for standard output lack, such as an unused
+    /// file name.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_better_advice(&self) -> bool {
+        self.has_better_advice
+    }
+
     /// The message for `cloudhsm_mgmt_util`'s standard output, whose wording scripts may match.
     #[doc(hidden)]
     #[must_use]
@@ -41,7 +61,7 @@ impl Unusable {
         &self.stable_message
     }
 
-    /// Whether the full message says more than [`Self::stable_message`].
+    /// Whether the full message names the cause more precisely than [`Self::stable_message`].
     #[doc(hidden)]
     #[must_use]
     pub fn is_refined(&self) -> bool {
@@ -49,29 +69,40 @@ impl Unusable {
     }
 
     fn new(error: Error, explanation: String) -> Self {
-        let stable_message = explanation.clone();
-        Self { error, explanation, command: None, stable_message, is_refined: false }
+        Self {
+            error,
+            json_message: explanation.clone(),
+            stable_message: explanation.clone(),
+            explanation,
+            command: None,
+            is_refined: false,
+            has_better_advice: false,
+        }
     }
 
     /// Puts the `problem` with `file` into words, with its command if that would work.
     fn from_problem(error: Error, problem: Problem, file: &Path, content: &[u8]) -> Self {
-        let is_refined = problem.stable_description.is_some();
         let stable_description =
             problem.stable_description.as_ref().unwrap_or(&problem.description);
 
         // Point out characters such as typographic dashes, unless the file is binary.
         let text = utf8(content);
         let valid_text = std::str::from_utf8(&text).unwrap_or_default();
-        let mut explanation = typography::explain(&problem.description, valid_text);
-        let mut stable_message = typography::explain(stable_description, valid_text);
+        let mut unusable = Self {
+            stable_message: typography::explain(stable_description, valid_text),
+            is_refined: problem.stable_description.is_some(),
+            ..Self::new(error, typography::explain(&problem.description, valid_text))
+        };
 
-        let command = problem.conversion.and_then(|conversion| conversion.command(file, content));
-        if let Some(command) = &command {
-            explanation += "; convert it with";
-            stable_message += "; this gets its key out: ";
-            stable_message += command;
-        }
-        Self { error, explanation, command, stable_message, is_refined }
+        let Some(conversion) = problem.conversion else { return unusable };
+        let Some(commands) = conversion.commands(file, content) else { return unusable };
+        unusable.stable_message += &format!("; this gets its key out: {}", commands.stable);
+        unusable.json_message += &format!("; convert it with: {}", commands.stable);
+
+        unusable.has_better_advice = commands.working != commands.stable;
+        unusable.explanation += "; convert it with";
+        unusable.command = Some(commands.working);
+        unusable
     }
 }
 

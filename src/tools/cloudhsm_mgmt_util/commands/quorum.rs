@@ -3,8 +3,10 @@
 use std::path::Path;
 
 use super::prelude::*;
+use crate::shell::presentation::Persona;
 use crate::tools::cloudhsm_mgmt_util::commands::login::login_type;
 use crate::tools::cloudhsm_mgmt_util::read_file::read_file;
+use crate::tools::error_hints;
 use kmu_cluster_setup::key_file::read_public_key;
 use kmu_hsm::QuorumKey;
 use kmu_hsm::token::Service;
@@ -118,9 +120,10 @@ fn parse_quorum_key(
     let key = match read_public_key(Path::new(file), text) {
         Ok(key) => key,
         Err(unusable) => {
-            // Scripts may match standard output, so a more precise cause is only a hint.
-            if unusable.is_refined() {
-                context.console.warn(&format!("{file}: {unusable}"));
+            // Scripts may match standard output, so anything more precise is only a hint.
+            let is_kmu = context.console.presentation().persona == Persona::Kmu;
+            if unusable.is_refined() || (is_kmu && unusable.has_better_advice()) {
+                context.console.advise(&error_hints::unusable_key(Path::new(file), &unusable));
             }
             return Err(format!("{file}: {}", unusable.stable_message()));
         }

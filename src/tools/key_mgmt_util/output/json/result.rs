@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::values::{self, file, nodes, request_result};
 use super::{JsonRecord, JsonStep, Poll};
+use crate::shell::Hint;
 use crate::tools::key_mgmt_util::commands::find;
 use crate::tools::key_mgmt_util::language::{Message, Usage};
 use crate::tools::key_mgmt_util::output::templates::Style;
@@ -200,7 +201,7 @@ impl JsonRecord {
             | Reply::UnreadableInput
             | Reply::TokenFileNotWritten(..) => self.add_text(style, reply),
         }
-        self.details.extend(reply.details().iter().map(ToString::to_string));
+        self.details.extend(reply.details().iter().map(Hint::stable_text));
     }
 
     fn set(&mut self, name: &str, value: impl Into<Value>) {
