@@ -12,7 +12,7 @@ use crate::text_encodings::for_each_encoding;
 const PUBLIC: &str = "importPubKey";
 const PRIVATE: &str = "importPrivateKey -w 4";
 
-const ADVICE: &str = "; convert it with: ";
+const ADVICE: &str = " convert it with: ";
 
 /// Shell functions that write the unsupported files to standard output.
 const FUNCTIONS: &str = r#"
@@ -382,6 +382,65 @@ fn conversion_is_not_repeated_under_a_real_tools_name() {
         assert!(finished.stdout().contains("> public.pem)"), "{}", finished.stdout());
         assert!(!finished.stderr().contains("openssl"), "{}", finished.stderr());
     }
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn only_standard_error_says_that_a_conversion_needs_openssl_3() {
+    for script in [
+        "bundle -legacy",
+        "explicit",
+        "explicit -pubout",
+        "explicit > key; pkcs8 key -nocrypt",
+        "pkcs8 ec.pem",
+        "openssl rsa -in rsa.pem -RSAPublicKey_out -outform DER",
+        "openssl ec -in ec.pem -no_public -outform DER",
+    ] {
+        let scratch = session_files(script);
+        for session in SESSIONS {
+            let finished = run_session(&scratch, session);
+            assert!(finished.stderr().contains("using OpenSSL 3, convert it with: ("), "{script}");
+            assert!(!finished.stdout().contains("OpenSSL 3"), "{script}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn obsolete_encryption_is_named_without_a_command() {
+    for (script, scheme) in [
+        ("pkcs8 ec.pem -outform PEM -v1 ", "PBE-MD5-DES"),
+        ("pkcs8 ec.pem -v1 ", "PBE-MD5-DES"),
+        ("pkcs8 ec.pem -v1 ", "PBE-SHA1-DES"),
+        ("pkcs8 ec.pem -v1 ", "PBE-SHA1-RC4-128"),
+        ("pkcs8 ec.pem -v1 ", "PBE-SHA1-RC2-40"),
+        ("pkcs8 ec.pem -v2 ", "DES-CBC"),
+        ("bundle -keypbe ", "PBE-MD5-DES"),
+        ("openssl ec -in ec.pem -passout pass:example_pwd -", "DES-CBC"),
+    ] {
+        let content = make(&format!("{script}{scheme} -provider legacy -provider default"));
+        check_explanation(&content, PUBLIC, scheme);
+        check_explanation(&content, PRIVATE, scheme);
+    }
+}
+
+#[test]
+#[ignore = "needs ssh-keygen"]
+fn ssh_key_that_ssh_keygen_rejects_is_explained_without_a_command() {
+    let key = String::from_utf8(make("ssh_key ecdsa id")).unwrap();
+    for (content, cause) in [
+        (key.replace('\n', "\r\n"), "CRLF"),
+        (format!("\u{feff}{key}"), "byte-order mark"),
+        (format!("\n{key}"), "first line"),
+        (key.trim_end().to_owned(), "no newline"),
+    ] {
+        check_explanation(content.as_bytes(), PUBLIC, cause);
+        check_explanation(content.as_bytes(), PRIVATE, cause);
+    }
+
+    let public_key = make(r"printf '\357\273\277'; ssh_key ecdsa id.pub");
+    check_explanation(&public_key, PUBLIC, "byte-order mark");
+    check_conversion((r"ssh_key ecdsa id.pub | tr -d '\n'", PUBLIC, "it is an SSH key"));
 }
 
 #[test]

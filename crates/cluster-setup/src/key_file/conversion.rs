@@ -52,6 +52,16 @@ impl Problem {
         Self { conversion: Some(conversion), ..Self::new(description) }
     }
 
+    /// Sets the caveat of the conversion, if there are both.
+    pub fn with_caveat(mut self, caveat: Option<Caveat>) -> Self {
+        if caveat.is_some()
+            && let Some(conversion) = &mut self.conversion
+        {
+            conversion.caveat = caveat;
+        }
+        self
+    }
+
     /// Describes the problem more precisely, except in output that scripts may match.
     pub fn refined(self, description: &str) -> Self {
         Self {
@@ -72,6 +82,15 @@ pub struct Conversion {
     pub template: &'static str,
     pub input: Input,
     pub output: Output,
+    pub caveat: Option<Caveat>,
+}
+
+/// A limit of a conversion, which only the message for standard error mentions.
+pub enum Caveat {
+    /// The command may fail with OpenSSL 1.1.1 or LibreSSL.
+    NeedsOpenSsl3,
+    /// The command fails on this file, for the given reason.
+    Fails(String),
 }
 
 /// A conversion as shell commands, which differ only in the output file's name.
@@ -114,7 +133,7 @@ impl Conversion {
             KeyKind::Public => REWRITE_PUBLIC_KEY,
             KeyKind::Private => REWRITE_PRIVATE_KEY,
         };
-        Self { template, input: Input::Text, output: kind.into() }
+        Self { template, input: Input::Text, output: kind.into(), caveat: None }
     }
 
     /// Gets the `wanted` key from a `source` key, and replaces its explicit curve parameters with
@@ -129,7 +148,7 @@ impl Conversion {
                 "openssl ec INPUT -param_enc named_curve > OUTPUT"
             }
         };
-        Self { template, input, output: wanted.into() }
+        Self { template, input, output: wanted.into(), caveat: Some(Caveat::NeedsOpenSsl3) }
     }
 
     /// The commands that convert `file`, or `None` if they wouldn't work when pasted.

@@ -5,6 +5,7 @@ use kmu_hsm::crypto::diagnosis::{Cause, Structure, contains, is_convertible_ssh_
 use kmu_hsm::crypto::{Error, pem};
 use zeroize::Zeroizing;
 
+use super::caveat;
 use super::conversion::{
     Conversion, Input, KeyKind, Problem, REWRITE_PRIVATE_KEY, REWRITE_PUBLIC_KEY,
 };
@@ -23,10 +24,10 @@ pub fn problem(content: &[u8], wanted: KeyKind) -> Problem {
         if format == wanted_format {
             return Problem::new(format!("the first or last line of its {kind} key is damaged"));
         }
-        return text_problem(format, &text, wanted);
+        return text_problem(format, &text, wanted).with_caveat(caveat::find(format, content));
     }
     if let Some(format) = Format::of_der(content) {
-        return der_problem(format, content, wanted);
+        return der_problem(format, content, wanted).with_caveat(caveat::find(format, content));
     }
 
     let label = kind.to_uppercase();
@@ -117,7 +118,7 @@ fn is_fixed_by_conversion(error: Error, cause: Option<Cause>, wanted: KeyKind) -
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Format {
+pub enum Format {
     SshPrivateKey,
     SshPublicKey,
     Pkcs12,
@@ -211,7 +212,7 @@ impl Format {
         let Some(template) = template else {
             return Problem::new(format!("{description}, and a private key is needed"));
         };
-        let conversion = Conversion { template, input, output: wanted.into() };
+        let conversion = Conversion { template, input, output: wanted.into(), caveat: None };
         let problem = Problem::solved_by(description, conversion);
         if self == Self::PublicKey && input == Input::Der {
             return problem.refined("it is a public key in DER format, not PEM");

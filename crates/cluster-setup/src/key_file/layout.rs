@@ -65,7 +65,8 @@ impl Layout {
         // The command copies the whole file, which may hold both halves of a key pair.
         let has_secret = repaired.contains("PRIVATE KEY");
         let output = if has_secret { Output::Private } else { Output::Public { stem: "key" } };
-        let conversion = Conversion { template: self.template, input: Input::Text, output };
+        let conversion =
+            Conversion { template: self.template, input: Input::Text, output, caveat: None };
         Problem::solved_by(self.description, conversion)
     }
 }

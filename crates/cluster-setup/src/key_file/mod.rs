@@ -4,6 +4,7 @@
 //! The full message is for standard error. Golden tests compare standard output, so the messages
 //! for it keep their wording, and name the same output file even if that exists.
 
+mod caveat;
 mod conversion;
 mod format;
 mod layout;
@@ -17,7 +18,7 @@ use kmu_hsm::crypto::{Error, pem};
 
 use crate::text::utf8;
 use crate::typography;
-use conversion::{Conversion, Input, KeyKind, Problem};
+use conversion::{Caveat, Conversion, Input, KeyKind, Problem};
 
 /// The error for a file without a usable key.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -99,8 +100,18 @@ impl Unusable {
         unusable.stable_message += &format!("; this gets its key out: {}", commands.stable);
         unusable.json_message += &format!("; convert it with: {}", commands.stable);
 
-        unusable.has_better_advice = commands.working != commands.stable;
-        unusable.explanation += "; convert it with";
+        unusable.has_better_advice =
+            conversion.caveat.is_some() || commands.working != commands.stable;
+        match conversion.caveat {
+            None => unusable.explanation += "; convert it with",
+            Some(Caveat::NeedsOpenSsl3) => {
+                unusable.explanation += "; using OpenSSL 3, convert it with"
+            }
+            Some(Caveat::Fails(reason)) => {
+                unusable.explanation += &format!("; {reason}");
+                return unusable;
+            }
+        }
         unusable.command = Some(commands.working);
         unusable
     }

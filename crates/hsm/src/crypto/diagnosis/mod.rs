@@ -17,6 +17,15 @@ pub use outline::Structure;
 /// id-RSASSA-PSS, RFC 4055 section 3.1.
 const RSA_PSS: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.1.10");
 
+/// Common password-based encryption schemes that need OpenSSL 3's legacy provider.
+const LEGACY_ENCRYPTION: [(&str, ObjectIdentifier); 5] = [
+    ("PBE-MD5-DES", ObjectIdentifier::new_unwrap("1.2.840.113549.1.5.3")),
+    ("PBE-SHA1-DES", ObjectIdentifier::new_unwrap("1.2.840.113549.1.5.10")),
+    ("PBE-SHA1-RC4-128", ObjectIdentifier::new_unwrap("1.2.840.113549.1.12.1.1")),
+    ("PBE-SHA1-RC2-40", ObjectIdentifier::new_unwrap("1.2.840.113549.1.12.1.6")),
+    ("DES-CBC", ObjectIdentifier::new_unwrap("1.3.14.3.2.7")),
+];
+
 const MAX_EXPONENT_BITS: u32 = PublicKey::MAX_PUB_EXPONENT.ilog2() + 1;
 
 /// Why a well-formed key can't be used.
@@ -66,6 +75,23 @@ pub fn is_convertible_ssh_key(text: &[u8]) -> bool {
 
     let Ok((_, der)) = pem::block(text, &["OPENSSH PRIVATE KEY"]) else { return false };
     TYPES.iter().any(|name| contains(&der, name))
+}
+
+/// Names the obsolete scheme with which a PEM or DER file is encrypted, if OpenSSL 3 doesn't read
+/// that scheme by default.
+#[must_use]
+pub fn legacy_encryption(content: &[u8]) -> Option<&'static str> {
+    if contains(content, b"DEK-Info: DES-CBC,") {
+        return Some("DES-CBC");
+    }
+
+    let block = pem::block(content, &[Structure::EncryptedPkcs8.pem_label()]);
+    let der = match &block {
+        Ok((_, der)) => der,
+        Err(_) => content,
+    };
+    let (name, _) = LEGACY_ENCRYPTION.iter().find(|(_, oid)| contains(der, oid.as_bytes()))?;
+    Some(name)
 }
 
 /// Explains why unwrapped data couldn't be read as a private key. `error` is the parser's.
