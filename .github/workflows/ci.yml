@@ -62,7 +62,7 @@ jobs:
       - uses: Swatinem/rust-cache@v2
       - run: cargo test --locked --no-fail-fast
 
-  # Installs kmu, and runs the README's script and golden test with it.
+  # Installs kmu, and smoke-tests it.
   macos:
     runs-on: macos-latest
     timeout-minutes: 60

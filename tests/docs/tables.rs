@@ -86,13 +86,15 @@ fn every_kmu_environment_variable_is_documented() {
 #[test]
 fn compatibility_page_lists_the_differences_that_a_run_reports() {
     use kmu::run::differences::{DIFFERENCES, KnownDifference, Severity};
-    let row = |KnownDifference { severity, text, .. }: &KnownDifference| {
-        format!(
-            "| {} | {text} |\n",
-            if *severity == Severity::Warning { "warning" } else { "note" }
-        )
-    };
-    let rows: String = DIFFERENCES.iter().map(row).collect();
-    let table = format!("| Kind | Message |\n|---|---|\n{rows}\n");
-    assert!(COMPATIBILITY.replace('`', "").contains(&table), "the page should have:\n{table}");
+
+    let page = COMPATIBILITY.replace('`', "");
+    let (_, table) = page.split_once("| Kind | Message | Reported |\n|---|---|---|\n").unwrap();
+    let rows: Vec<_> = table.lines().take_while(|line| line.starts_with('|')).collect();
+    assert_eq!(rows.len(), DIFFERENCES.len());
+
+    for (row, KnownDifference { severity, text, .. }) in rows.iter().zip(&DIFFERENCES) {
+        let kind = if *severity == Severity::Warning { "warning" } else { "note" };
+        let expected = format!("| {kind} | {text} |");
+        assert!(row.starts_with(&expected), "the page should have:\n{expected}");
+    }
 }
