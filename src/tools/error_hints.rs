@@ -74,7 +74,8 @@ pub fn unusable_key(file: &Path, unusable: &Unusable) -> Hint {
         (reason, Some(command)) => Hint::with_command(format!("{file}: {reason}"), command),
         (reason, None) => format!("{file}: {reason}").into(),
     };
-    hint.with_stable_text(format!("{file}: {}", unusable.json_message()))
+    hint.with_cause(format!("{file}: {}", unusable.bare_cause()))
+        .with_stable_text(format!("{file}: {}", unusable.json_message()))
 }
 
 /// Formats the return code's message, followed by any explanation in parentheses.

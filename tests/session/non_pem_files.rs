@@ -363,6 +363,16 @@ fn taken_name_changes_only_the_command_on_standard_error() {
 }
 
 #[test]
+fn replay_names_the_cause_without_the_conversion() {
+    let scratch = session_files("cat rsa.pub");
+    run_session(&scratch, ("--login record test.txt", "importPubKey -l x -f input\n")).succeeded();
+    scratch.write("input", keys::file("rsa.pem"));
+
+    let report = scratch.run(&["replay", "test.txt"], "").stdout();
+    assert!(report.contains("input: it is a private key\n"), "{report}");
+}
+
+#[test]
 fn cloudhsm_cli_repeats_the_conversion_without_json_escapes() {
     let scratch = session_files("escaped rsa.pub");
     let errors = run_session(&scratch, (CLI_IMPORT, "")).stderr();

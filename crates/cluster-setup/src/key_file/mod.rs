@@ -25,6 +25,7 @@ use conversion::{Caveat, Conversion, Input, KeyKind, Problem};
 pub struct Unusable {
     /// The underlying parse error.
     pub error: Error,
+    cause: Box<str>,
     explanation: String,
     command: Option<String>,
     json_message: String,
@@ -38,6 +39,13 @@ impl Unusable {
     #[must_use]
     pub fn split_command(&self) -> (&str, Option<&str>) {
         (&self.explanation, self.command.as_deref())
+    }
+
+    /// What is wrong with the file, without any advice on converting it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn bare_cause(&self) -> &str {
+        &self.cause
     }
 
     /// The message for JSON on standard output.
@@ -72,6 +80,7 @@ impl Unusable {
     fn new(error: Error, explanation: String) -> Self {
         Self {
             error,
+            cause: explanation.as_str().into(),
             json_message: explanation.clone(),
             stable_message: explanation.clone(),
             explanation,
