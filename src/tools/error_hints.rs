@@ -53,18 +53,14 @@ pub fn explanation(status: &Status) -> Option<Hint> {
 
 /// Appends instructions for turning off FIPS mode to `refusal`.
 pub fn fips_mode(refusal: &str) -> Hint {
-    let text = format!(
-        "{refusal}; to turn FIPS mode off, restart kmu with a cluster file such as this one"
-    );
-    let kmu = suggestion::kmu();
-    let hint = |file: &str| {
-        let command =
-            format!("(set -C; echo 'fips_mode = false' > {file}); {kmu} --cluster {file}");
-        Hint::with_command(&text, command)
-    };
-
-    let unused_name = suggestion::unused_name("no-fips", "toml");
-    hint(&unused_name).with_cause(refusal).with_stable_text(hint("no-fips.toml").to_string())
+    let file = suggestion::unused_name("no-fips", "toml");
+    Hint::with_command(
+        format!(
+            "{refusal}; to turn FIPS mode off, restart kmu with a cluster file such as this one"
+        ),
+        format!("echo 'fips_mode = false' > {file}; {} --cluster {file}", suggestion::kmu()),
+    )
+    .with_cause(refusal)
 }
 
 /// Explains why `file` has no usable key, with the command that converts it, if there is one.

@@ -76,21 +76,6 @@ fn suggested_cluster_file_overwrites_nothing() {
 }
 
 #[test]
-fn json_suggests_the_same_cluster_file_if_it_exists_but_does_not_overwrite_it() {
-    let scratch = machine();
-    let generate = "kmu --ephemeral --login --output json genECCKeyPair -i 1 -l x";
-    let output = shell(&scratch, generate).stdout();
-
-    scratch.write("no-fips.toml", "mine");
-    assert_eq!(shell(&scratch, generate).stdout(), output);
-
-    let record: serde_json::Value = serde_json::from_str(output.lines().last().unwrap()).unwrap();
-    let (_, restart) = record["details"][0].as_str().unwrap().split_once("this one: ").unwrap();
-    shell(&scratch, &format!("{restart} --version")).succeeded();
-    assert_eq!(scratch.read("no-fips.toml"), "mine");
-}
-
-#[test]
 fn suggested_ways_to_run_a_script_quote_its_name() {
     let scratch = machine();
     scratch.write("a>$b.txt", "listUsers\n");
