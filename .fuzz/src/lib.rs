@@ -70,7 +70,7 @@ fn log_in(store: Store, user_type: LoginType, name: &str, password: &str) -> Opt
 pub fn line(data: &[u8]) {
     let mut input = Cursor::new(data);
     loop {
-        match read(&mut input).map(|(line, _)| line) {
+        match read(&mut input).map(|read| read.line) {
             Ok(Line::Text(text)) => {
                 let Ok(words) = words::split(&text) else { continue };
                 let Some((name, rest)) = words.split_first() else { continue };

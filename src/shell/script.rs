@@ -6,7 +6,7 @@ use std::io::{self, BufReader};
 use std::path::Path;
 use std::process::Command;
 
-use super::input::line::{self, Line};
+use super::input::line::{self, Line, LineRead};
 use super::input::words::{self, Word};
 use super::tool::{Console, LineOutcome, Notice};
 use super::{Ended, Shell, StandardOutput, journal, pasted};
@@ -61,7 +61,7 @@ impl Shell {
         input: &mut BufReader<Utf8<File>>,
         file: &Path,
     ) -> io::Result<Line> {
-        let (line, has_lone_return) = match line::read(input) {
+        let LineRead { line, has_lone_return } = match line::read(input) {
             Ok(received) => received,
             Err(error) => {
                 self.note_unreadable_script(file);

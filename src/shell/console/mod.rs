@@ -7,7 +7,7 @@ use std::fmt::Display;
 use std::io::{self, Read, Write};
 
 use super::current_line::CurrentLine;
-use super::input::line::{self, Line};
+use super::input::line::{self, Line, LineRead};
 use super::input::secrets;
 use super::input::typography::password_remark;
 use super::input::words::{self, Word};
@@ -252,12 +252,11 @@ impl ShellConsole {
         clean: impl FnOnce(Word) -> Word,
         mask: impl FnOnce(&str) -> String,
     ) -> io::Result<Line> {
-        let (line, has_lone_return) = match &mut self.source {
+        let LineRead { line, has_lone_return } = match &mut self.source {
             // A terminal session has no piped input.
             LineSource::Terminal(_) => return Ok(Line::End),
             LineSource::Typed(input) => {
-                let has_lone_return = false;
-                (input.read_line(&self.interrupts)?, has_lone_return)
+                LineRead { line: input.read_line(&self.interrupts)?, has_lone_return: false }
             }
             LineSource::Piped(input) => line::read(input)?,
         };

@@ -86,8 +86,8 @@ impl ShellConsole {
 
         while self.has_waiting_input() {
             let LineSource::Piped(input) = &mut self.source else { return false };
-            let Ok((line, _)) = line::read(input) else { return false };
-            match line {
+            let Ok(read) = line::read(input) else { return false };
+            match read.line {
                 Line::Text(text) if text.trim().is_empty() || words::is_comment(&text) => {}
                 Line::Text(_) | Line::Unreadable(_) => return true,
                 Line::Interrupted | Line::End => return false,

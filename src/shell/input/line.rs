@@ -35,9 +35,15 @@ pub enum Unreadable {
     Truncated,
 }
 
+pub struct LineRead {
+    pub line: Line,
+    /// Whether a carriage return was dropped from between two pieces of text.
+    pub has_lone_return: bool,
+}
+
 /// Reads up to the next newline or the end of the input, dropping all carriage returns as the
-/// real tools do. Also returns whether one of them stood between two pieces of text.
-pub fn read(input: &mut impl BufRead) -> io::Result<(Line, bool)> {
+/// real tools do.
+pub fn read(input: &mut impl BufRead) -> io::Result<LineRead> {
     let mut line = PartialLine::default();
     loop {
         let available = match input.fill_buf() {
@@ -59,8 +65,7 @@ pub fn read(input: &mut impl BufRead) -> io::Result<(Line, bool)> {
         input.consume(length);
     }
 
-    let has_lone_return = line.has_lone_return;
-    Ok((line.finish(), has_lone_return))
+    Ok(LineRead { has_lone_return: line.has_lone_return, line: line.finish() })
 }
 
 pub fn from_bytes(bytes: Vec<u8>) -> Line {
@@ -128,7 +133,7 @@ mod tests {
     use proptest::prelude::*;
 
     fn read(input: &mut impl BufRead) -> io::Result<Line> {
-        super::read(input).map(|(line, _)| line)
+        super::read(input).map(|read| read.line)
     }
 
     fn text(line: Line) -> Result<String, Option<Unreadable>> {
@@ -154,7 +159,7 @@ mod tests {
             [("a\rb\n", true), ("a\r\rb", true), ("\ra\r\r\n", false), ("a\r", false)]
         {
             let mut input = io::BufReader::with_capacity(1, line.as_bytes());
-            assert_eq!(super::read(&mut input).unwrap().1, expected, "{line:?}");
+            assert_eq!(super::read(&mut input).unwrap().has_lone_return, expected, "{line:?}");
         }
     }
 
