@@ -373,7 +373,10 @@ fn read_user_key(user: &str, file: &Path, options: &Options) -> Result<QuorumKey
     // `cloudhsm-cli` prints a cluster file's errors on standard output.
     let describe = |unusable: Unusable| {
         if unusable.has_better_advice() {
-            (options.warn)(&format_args!("{}: {unusable}", file.display()));
+            (options.warn)(&format_args!(
+                "follow this advice rather than the error's: {}: {unusable}",
+                file.display()
+            ));
         }
         unusable.json_message().to_owned()
     };
