@@ -25,8 +25,11 @@ pub fn asks_for_help(word: &str) -> bool {
 }
 
 /// The hint shown when the tool rejects a comment as an unknown command.
-pub const COMMENT_HINT: &str = "the real tool doesn't accept comments here; with --strict, kmu \
-    skips lines that start with #";
+pub fn comment_hint() -> Hint {
+    let cause = "the real tool doesn't accept comments here";
+    Hint::from(format!("{cause}; with --strict, kmu skips lines that start with #"))
+        .with_cause(cause)
+}
 
 /// An emulated client tool, which runs commands and supplies its prompts and messages. The shell
 /// handles input, output, history and recording.

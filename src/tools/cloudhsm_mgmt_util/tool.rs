@@ -22,7 +22,7 @@ use crate::shell::output::messages::warn_of_replay;
 use crate::shell::output::progress::ProgressHook;
 use crate::shell::output::wrap::Window;
 use crate::shell::tool::{
-    AfterPrompt, COMMENT_HINT, Console, FileArgument, LineOutcome, Tool, asks_for_help,
+    AfterPrompt, Console, FileArgument, LineOutcome, Tool, asks_for_help, comment_hint,
 };
 use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::completion_source::CompletionSource;
@@ -207,7 +207,7 @@ fn report_unknown(name: &str, lookup: &Lookup, console: &mut dyn Console) {
     console.note_error(&error);
     console.print_failure(&error);
     if is_comment(name) {
-        console.warn(COMMENT_HINT);
+        console.advise(&comment_hint());
     }
 }
 

@@ -117,7 +117,9 @@ impl CommandFinder {
         }
 
         match self.command_to_open(tool, commands, session) {
-            Some(command) => Hint::with_command(text + "; open that tool with", command),
+            Some(command) => {
+                Hint::with_command(format!("{text}; open that tool with"), command).with_cause(text)
+            }
             None => text.into(),
         }
     }

@@ -48,7 +48,7 @@ impl Hints {
     }
 
     /// Returns warnings about values that the command accepts but that are probably unintended.
-    pub fn warnings(&self, words: &[Word]) -> Vec<String> {
+    pub fn warnings(&self, words: &[Word]) -> Vec<Hint> {
         let Some((name, arguments)) = words.split_first() else { return Vec::new() };
         let Some(command) = commands::find(name) else { return Vec::new() };
 
@@ -60,30 +60,33 @@ impl Hints {
     }
 
     /// Returns the warnings about the `value` of one flag.
-    fn value_warnings(&self, command: &Command, flag: &Declaration, value: &str) -> Vec<String> {
+    fn value_warnings(&self, command: &Command, flag: &Declaration, value: &str) -> Vec<Hint> {
         let name = flag.name;
         let mut warnings = Vec::new();
 
         let looks_like_flag = value == "-h" || command.flag(value).is_some();
         if looks_like_flag && !flag.secret {
-            warnings.push(format!("{value} is taken as the value of {name}; is a value missing?"));
+            warnings.push(
+                format!("{value} is taken as the value of {name}; is a value missing?").into(),
+            );
         }
         if flag.hint == ValueHint::File && value.starts_with("~/") {
-            warnings.push(format!("{name} {value}: ~ isn't expanded; write the path without it"));
+            let cause = format!("{name} {value}: ~ isn't expanded");
+            warnings.push(Hint::from(format!("{cause}; use the full path")).with_cause(cause));
         }
         if flag.hint == ValueHint::OtherCryptoUser
             && let Some(user) = repeated_user(value)
         {
-            warnings.push(format!("{name} {value}: user {user} is listed more than once"));
+            warnings.push(format!("{name} {value}: user {user} is listed more than once").into());
         }
         if name == "-m_value" && read::m_value(value) == Ok(1) {
-            warnings.push(format!("{name} 1 needs no approval; use 2 or more for a quorum"));
+            warnings.push(format!("{name} 1 needs no approval; use 2 or more for a quorum").into());
         }
         if name == "-min_srv" && value.parse().is_ok_and(|wanted: usize| wanted > self.nodes) {
-            warnings.push(format!(
-                "{name} {value} can't be met: the cluster has {} HSM(s)",
-                self.nodes
-            ));
+            warnings.push(
+                format!("{name} {value} can't be met: the cluster has {} HSM(s)", self.nodes)
+                    .into(),
+            );
         }
         warnings
     }

@@ -127,7 +127,7 @@ impl Tool for KeyMgmtUtil {
         }
 
         for warning in self.hints.warnings(words) {
-            console.warn(&warning);
+            console.advise(&warning);
         }
         if let Some(recorder) = console.recorder() {
             recorder.note_approvals(approval_files(words));

@@ -68,6 +68,8 @@ fn advice_that_cannot_apply_in_a_replay_is_left_out() {
     let login = format!("# before: {LOGIN}");
     for (settings, command, expected) in [
         ("", "Command:  findKey", "no user is logged in"),
+        ("", "Command:  bogus", "unknown command"),
+        ("", "Command:  # note", "the real tool doesn't accept comments here"),
         ("Command:", "$ keys", "no user is logged in"),
         (&login, "Command:  genSymKey -t 18 -s 16 -l a", "FIPS mode forbids RC4"),
         (

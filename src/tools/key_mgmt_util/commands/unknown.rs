@@ -3,8 +3,8 @@
 use super::{COMMANDS, is_unsupported};
 use crate::shell::completion::suggest::nearest_with_synonyms;
 use crate::shell::input::words::is_comment;
-use crate::shell::tool::COMMENT_HINT;
-use crate::shell::{Presentation, inspect, keys};
+use crate::shell::tool::comment_hint;
+use crate::shell::{Hint, Presentation, inspect, keys};
 use crate::tools::key_mgmt_util::reply::Reply;
 use kmu_hsm::settings::Vendor;
 
@@ -47,24 +47,26 @@ pub(super) fn unknown_reply(
     if is_unsupported(name, vendor) {
         return Reply::Rejected(format!("kmu doesn't support {name}"));
     }
-    Reply::UnknownCommand(unknown_command(name).into())
+    Reply::UnknownCommand(unknown_command(name))
 }
 
 /// The hint for an unknown command. It echoes `name` only if that resembles a command, because
 /// anything else could be a misplaced password.
-fn unknown_command(name: &str) -> String {
+fn unknown_command(name: &str) -> Hint {
     if is_comment(name) {
-        return COMMENT_HINT.to_owned();
+        return comment_hint();
     }
     if name.contains('\t') {
-        return String::from("unknown command; separate arguments with spaces, not tabs");
+        return Hint::from("unknown command; separate arguments with spaces, not tabs");
     }
     if let Some(advice) = advice_for(name) {
-        return format!("unknown command {name:?}; {advice}");
+        let cause = format!("unknown command {name:?}");
+        return Hint::from(format!("{cause}; {advice}")).with_cause(cause);
     }
     match nearest_name(name) {
-        Some(nearest) => format!("unknown command {name:?}; did you mean {nearest}?"),
-        None => String::from("unknown command; type help to list the commands"),
+        Some(nearest) => format!("unknown command {name:?}; did you mean {nearest}?").into(),
+        None => Hint::from("unknown command; type help to list the commands")
+            .with_cause("unknown command"),
     }
 }
 
