@@ -86,6 +86,9 @@ impl Question {
         let failure = "its question wasn't answered";
         console.note_unmet(failure);
         console.note_error(failure);
+        if let Some(recorder) = console.recorder() {
+            recorder.has_lost_command = true;
+        }
         true
     }
 

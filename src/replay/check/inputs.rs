@@ -105,7 +105,7 @@ fn settings(plan: &Plan) -> Vec<Input> {
 
         let text = line::setting(name, value).trim_end().to_owned();
         // A `# cluster:` line that was written by hand may have a real password.
-        let shown = match text.split_once("password") {
+        let shown = match text.to_ascii_lowercase().split_once("password") {
             Some((start, _)) if name == "cluster" => format!("{start}password = \"{MASK}\""),
             _ => text.clone(),
         };
@@ -131,7 +131,7 @@ fn commands(recording: &Recording, plan: &Plan) -> Vec<Input> {
                 format!("{} {}", inspect::PREFIX, words.join(" "))
             }
         };
-        let shown = recording.lines()[step.line - 1].trim().to_owned();
+        let shown = recording.lines()[step.line - 1].trim_matches([' ', '\t']).to_owned();
         inputs.push(Input { line: step.line, text, shown });
     }
     inputs

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use super::compare::compare_step;
 use super::context::ReplayContext;
-use super::diff::{self, Difference};
+use super::diff::{self, Difference, DifferenceKind};
 use super::match_mode::MatchMode;
 use super::plan::{self, Plan};
 use super::playback::StepResult;
@@ -21,10 +21,11 @@ use super::step::{StepAction, Terminator};
 use super::{
     Diagnostic, ReplayError, ReplayOptions, ReplayResult, current_dir, hints, with_absolute_paths,
 };
-use crate::recording::Recording;
+use crate::recording::{Recording, line};
 use crate::session_options::SessionOptions;
+use crate::shell::input::words::quoted;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
-use crate::tools::key_mgmt_util::output::{Item, OutputFormat};
+use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::start::Start;
 use script::ScriptRun;
 
@@ -123,13 +124,19 @@ fn run_and_compare(
                 report.hints.push(reason.clone());
             }
         }
+    }
 
-        let last_output = run.plan.steps.last().map(|step| step.texts()).unwrap_or_default();
-        if last_output.iter().any(|line| OutputFormat::is_unreadable_file_error(line)) {
-            report.hints.push(String::from(
-                "under --check, the only input files are those in the recording's `# copy:` lines",
-            ));
-        }
+    for name in &run.unlisted_inputs {
+        let setting = line::setting("copy", &quoted(name));
+        differences.push(Difference::of_input(
+            DifferenceKind::Setting,
+            1,
+            None,
+            Some(setting.trim_end()),
+        ));
+        report.hints.push(format!(
+            "the script couldn't read {name}, because the recording doesn't list that file"
+        ));
     }
     Ok(differences)
 }

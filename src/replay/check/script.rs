@@ -1,5 +1,7 @@
 //! Runs the script on standard input as `kmu record` would, but in a temporary directory.
 
+use std::path::Path;
+
 use super::ScriptTool;
 use crate::recording::{self, Recording};
 use crate::replay::context::ReplayContext;
@@ -27,6 +29,8 @@ pub struct ScriptRun {
     pub notes: Vec<StepNotes>,
     /// Whether the script has a command other than `exit`.
     pub has_commands: bool,
+    /// The user's files that the script couldn't read, because no `# copy:` line lists them.
+    pub unlisted_inputs: Vec<String>,
     pub stop: Option<Stop>,
     pub faults: UntriggeredFaults,
 }
@@ -114,6 +118,12 @@ impl Runner<'_> {
         let has_commands = recorder.has_commands();
         let recording = Recording::parse(recorder.text().as_bytes()).map_err(unrecordable)?;
         let plan = plan::read_unchecked(&recording)?;
+
+        // The user's copy of a file that the script writes is only an old output.
+        let mut unlisted_inputs = Vec::from_iter(recorder.files.missing_inputs.clone());
+        unlisted_inputs
+            .retain(|name| !Path::new(name).exists() && self.context.files.join(name).is_file());
+
         if stop.is_none() {
             shell.finish_recording()?;
         }
@@ -126,7 +136,7 @@ impl Runner<'_> {
             cluster_line: None,
         };
         let faults = injected.untriggered_in(&opened, clock.now().saturating_sub(start_time));
-        Ok(ScriptRun { recording, plan, notes, has_commands, stop, faults })
+        Ok(ScriptRun { recording, plan, notes, has_commands, unlisted_inputs, stop, faults })
     }
 
     /// Runs lines until the script ends or must stop, and adds `notes` for each recorded step.
@@ -179,6 +189,12 @@ impl Runner<'_> {
                     reasons.extend(shell.current_line().failure(outcome));
                 }
                 return Ok(Some(Stop { summary: format!("{place} failed (--strict)"), reasons }));
+            }
+            if shell.recorder()?.has_lost_command {
+                return Ok(Some(Stop {
+                    summary: format!("{place} leaves a question unanswered"),
+                    reasons,
+                }));
             }
             if outcome == LineOutcome::Exit {
                 return Ok(None);

@@ -24,7 +24,7 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
             let heading = match difference.kind {
                 DifferenceKind::Output => "The output differs",
                 DifferenceKind::Command => "The script differs",
-                DifferenceKind::Setting => "The options differ",
+                DifferenceKind::Setting => "The settings differ",
             };
             let message =
                 format!("{heading}:\n{}", text::explained_diff(difference, TextStyle::PLAIN));

@@ -10,7 +10,7 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::diff::Difference;
+use super::diff::{Difference, DifferenceKind};
 use super::faults::UntriggeredFaults;
 use super::{Diagnostic, ReplayError, ReplayOptions, ReplayResult};
 use crate::session_options::SessionOptions;
@@ -114,8 +114,11 @@ impl ReplayReport {
         }
     }
 
-    fn has_differences(&self) -> bool {
-        matches!(&self.status, ReplayStatus::Different(differences) if !differences.is_empty())
+    /// Whether recording the script again may fix a check. An unchanged script would fail again.
+    fn is_outdated(&self) -> bool {
+        let ReplayStatus::Different(differences) = &self.status else { return false };
+        self.script_failure.is_none()
+            || differences.iter().any(|difference| difference.kind != DifferenceKind::Output)
     }
 
     fn error(&self) -> Option<&Diagnostic> {

@@ -90,7 +90,7 @@ pub fn details(report: &ReplayReport, differences: &[Difference], style: TextSty
         let title = match difference.kind {
             DifferenceKind::Output => &difference.title,
             DifferenceKind::Command => "the script differs",
-            DifferenceKind::Setting => "the options differ",
+            DifferenceKind::Setting => "the settings differ",
         };
         let heading =
             format!("--- {}, line {number}: {}", escape_controls(&report.name()), printable(title));
@@ -134,8 +134,8 @@ pub fn count(differences: &[Difference]) -> String {
     match (settings, differences.len() - settings) {
         (0, 1) => String::from("1 command differs"),
         (0, commands) => format!("{commands} commands differ"),
-        (_, 0) => String::from("the options differ"),
-        (_, _) => String::from("the options and commands differ"),
+        (_, 0) => String::from("the settings differ"),
+        (_, _) => String::from("the settings and commands differ"),
     }
 }
 
@@ -217,7 +217,7 @@ pub fn summary(
         reports.iter().filter(|report| matches!(report.status, ReplayStatus::Different(_)));
     let files: Vec<_> = different.map(|report| argument(&report.file)).collect();
     if options.checks_script {
-        if reports.iter().any(ReplayReport::has_differences) {
+        if reports.iter().any(ReplayReport::is_outdated) {
             text += RECORD_AGAIN;
         }
     } else if !files.is_empty() {

@@ -74,6 +74,8 @@ pub struct Recorder {
     has_commands: bool,
     step_count: usize,
     omission: Option<String>,
+    /// Whether a command was read as the answer to a question, and so was recorded only as a mask.
+    pub has_lost_command: bool,
     /// The output that hasn't been written to the file yet.
     pending_output: Zeroizing<String>,
     /// A text file that the current command wrote.
@@ -138,6 +140,7 @@ impl Recorder {
             has_commands: false,
             step_count: 0,
             omission: None,
+            has_lost_command: false,
             pending_output: Zeroizing::default(),
             text_file: None,
             files: RecordedFiles::new(directory, &header.sources, header.created_files().collect()),

@@ -31,6 +31,8 @@ pub struct RecordedFiles {
     pub public: PublicFiles,
     /// The files that exist in the replay directory before the first command.
     initial: BTreeSet<String>,
+    /// The input files that didn't exist when a command named them.
+    pub missing_inputs: BTreeSet<String>,
     /// The first write that failed because of the system, such as a full disk.
     pub system_error: Option<String>,
 }
@@ -135,6 +137,7 @@ impl RecordedFiles {
             reported: BTreeSet::new(),
             public: PublicFiles::default(),
             initial,
+            missing_inputs: BTreeSet::new(),
             system_error: None,
         }
     }
@@ -276,6 +279,10 @@ impl RecordedFiles {
         }
         if file.is_output && path.is_symlink() {
             warn_of_replay(&format_args!("{} is a link here, but not in a replay", path.display()));
+        }
+
+        if !file.is_output && file.before.is_none() {
+            self.missing_inputs.insert(file.name.to_string());
         }
 
         // A replay needs nothing for a file that is missing, or that the command didn't use.

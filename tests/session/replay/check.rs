@@ -204,12 +204,45 @@ fn input_files_come_from_the_current_directory() {
 }
 
 #[test]
+fn input_file_that_was_missing_in_the_recording_is_a_change() {
+    // The first command also fails to read `exported`, but the script writes that file later.
+    let script = "importPubKey -l a -f exported\ngenECCKeyPair -i 2 -l b\n\
+        exportPubKey -k @b -out exported\nsign -f message -k @b -m 17 -out signature\n";
+    let scratch = recorded(&["--login"], script);
+    check(&scratch, &["--login"], script).succeeded();
+
+    scratch.write("message", "hello");
+    assert!(failed(&scratch, &["--login"], script).contains("+ # copy: message\n"));
+}
+
+#[test]
+fn command_that_is_read_as_an_answer_fails() {
+    let script = "loginHSM CO admin admin_pwd\ncreateUser CU carol carol_pwd\nlistUsers\ny\n";
+    let scratch = recorded(&["cloudhsm_mgmt_util"], script);
+    let printed = failed(&scratch, &["cloudhsm_mgmt_util"], script);
+    assert!(printed.ends_with("line 2 of the script leaves a question unanswered\n"), "{printed}");
+}
+
+#[test]
+fn recording_again_is_not_suggested_if_the_same_commands_stop_the_script() {
+    let scratch = recorded(&["--strict"], LOGIN);
+    let printed = failed(&scratch, &["--strict"], LOGIN.replace("example_pwd", "hunter2_pwd"));
+    assert!(printed.ends_with("line 1 of the script failed (--strict)\n"), "{printed}");
+}
+
+#[test]
+fn invisible_change_to_a_command_is_shown() {
+    let scratch = recorded(STRICT, "findKey -l a\n");
+    assert!(failed(&scratch, STRICT, "findKey -l a\u{a0}\n").contains("a<U+00A0>\n"));
+}
+
+#[test]
 fn changed_options_fail() {
     let scratch = recorded(&["--login"], SCRIPT);
     scratch.write("cluster.toml", "fips_mode = false\n");
     for option in ["--seed=1", "--profile=aws-3", "--fault=sign: down", "--cluster=cluster.toml"] {
         let printed = failed(&scratch, &["--login", option], SCRIPT);
-        assert!(printed.contains("FAIL  g.txt: the options differ\n"), "{printed}");
+        assert!(printed.contains("FAIL  g.txt: the settings differ\n"), "{printed}");
     }
     assert!(failed(&scratch, &["cloudhsm_mgmt_util"], SCRIPT).contains("another tool"));
 }

@@ -251,15 +251,15 @@ fn random_script_passes_its_own_check_unless_record_omits_a_line() {
         {
             session.lines = session.lines.replace(unrecordable, "");
         }
-        let recording = session.record(false);
 
         let (scratch, mut command) = session.prepare();
-        scratch.write("session.txt", &recording);
-        let input = std::fs::File::open(scratch.write("input", &session.lines)).unwrap();
-        let checked = Finished(command.arg("--check").stdin(input).output().unwrap());
+        let input = || std::fs::File::open(scratch.write("input", &session.lines)).unwrap();
+        let warnings = Finished(command.stdin(input()).output().unwrap()).stderr();
+        let checked = Finished(command.arg("--check").stdin(input()).output().unwrap());
 
         let shown = checked.stdout() + &checked.stderr();
-        let expected = if recording.contains("# A line is left out") { 1 } else { 0 };
+        let omits_line = warnings.contains("is left out") || warnings.contains("doesn't run");
+        let expected = if omits_line { 1 } else { 0 };
         assert_eq!(checked.status(), expected, "{session:?}\n{shown}");
         assert!(!shown.contains("hunter2"), "{shown}");
         if expected == 0 {
