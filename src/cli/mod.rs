@@ -199,7 +199,7 @@ pub enum TopCommand {
     Run(run::RunOptions),
     /// Find the HSM failures that your script doesn't survive
     ///
-    /// Each request fails in turn, so the script runs dozens of times, and kmu is no sandbox. The exit
+    /// Each request fails in turn, so the script runs many times, and kmu is no sandbox. The exit
     /// status is 1 if there is a failure, and 2 if the script can't be swept.
     #[command(after_help = "Example:\n  kmu sweep --setup keys.txt -- ./rotate.sh v1 v2")]
     Sweep(run::SweepOptions),

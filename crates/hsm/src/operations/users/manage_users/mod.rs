@@ -148,7 +148,6 @@ impl Admitted<'_> {
                 find_user_by_name(&rows, login_type, name)?;
             let is_own_account = id == login.user;
             if !is_own_account {
-                // Fails unless an officer is logged in.
                 hsm.require_officer()?;
             }
 
