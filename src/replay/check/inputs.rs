@@ -18,6 +18,8 @@ use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
 pub struct CommandComparison {
     /// How many of the script's steps precede the first difference, including the banner.
     pub same_steps: usize,
+    /// Whether the recording starts with a login, but the script doesn't.
+    pub lacks_login: bool,
     pub differences: Vec<Difference>,
 }
 
@@ -45,6 +47,10 @@ pub fn compare_settings(plan: &Plan, script_plan: &Plan) -> Vec<Difference> {
 pub fn compare_commands(recording: &Recording, plan: &Plan, run: &ScriptRun) -> CommandComparison {
     let old = commands(recording, plan);
     let new = commands(&run.recording, &run.plan);
+    let starts_with_login =
+        |commands: &[Input]| commands.first().and_then(Input::first_word) == Some("loginHSM");
+    let lacks_login = starts_with_login(&old) && !starts_with_login(&new);
+
     let same = old.iter().zip(&new).take_while(|(old, new)| old.text == new.text).count();
     let (old, new) = (&old[same..], &new[same..]);
 
@@ -53,6 +59,7 @@ pub fn compare_commands(recording: &Recording, plan: &Plan, run: &ScriptRun) -> 
     let end_line = old.get(reached).map_or(recording.lines().len(), |next| next.line);
     CommandComparison {
         same_steps: same + 1,
+        lacks_login,
         differences: differences(DifferenceKind::Command, &old[..reached], new, end_line),
     }
 }

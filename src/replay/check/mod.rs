@@ -116,6 +116,9 @@ fn run_and_compare(
         report.hints.push(String::from("pass the options that the recording was made with"));
     }
     differences.extend(commands.differences);
+    if commands.lacks_login {
+        report.hints.push(String::from("if you recorded with --login, pass it here too"));
+    }
 
     if let Some(stop) = &run.stop {
         report.script_failure = Some(stop.summary.clone());

@@ -245,6 +245,7 @@ fn changed_options_fail() {
         assert!(printed.contains("FAIL  g.txt: the settings differ\n"), "{printed}");
     }
     assert!(failed(&scratch, &["cloudhsm_mgmt_util"], SCRIPT).contains("another tool"));
+    assert!(failed(&scratch, &[], SCRIPT).contains("if you recorded with --login"));
 }
 
 #[test]
