@@ -17,7 +17,7 @@ mod invalid_values;
 pub mod journal;
 mod new_key;
 mod quorum_file;
-mod response;
+pub(super) mod response;
 pub mod run;
 mod second_factor;
 mod secrecy;

@@ -5,7 +5,6 @@ use serde::Serialize;
 use crate::shell::Hint;
 use crate::shell::output::escape::escape_json;
 use crate::shell::tool::Console;
-use crate::tools::key_view::Numbering;
 use kmu_client::Error;
 use kmu_cluster_setup::run::journal::{self, Cause, Event};
 use kmu_hsm::names::Handle;
@@ -222,7 +221,7 @@ impl From<Error> for Failure {
 
 /// Formats a handle as a key reference: `0x` and 16 digits.
 pub fn reference(handle: Handle) -> String {
-    Numbering::References.full(handle)
+    format!("{:#018x}", handle.0)
 }
 
 /// Returns `cloudhsm-cli`'s error message for `reason`. `None` means that the message is built from

@@ -7,6 +7,7 @@ mod list;
 mod text;
 
 use super::cloudhsm_cli::attributes;
+use super::cloudhsm_cli::response::reference;
 use super::command_finder::ToolKind;
 use super::error_hints;
 use super::key_mgmt_util::language::KeyName;
@@ -84,10 +85,10 @@ impl Numbering {
     }
 
     /// Writes `handle` as the tool does.
-    pub fn full(self, handle: Handle) -> String {
+    fn full(self, handle: Handle) -> String {
         match self {
             Self::Handles => handle.0.to_string(),
-            Self::References => format!("{:#018x}", handle.0),
+            Self::References => reference(handle),
         }
     }
 

@@ -1,15 +1,16 @@
 //! Recognizes the file formats that users mistake for a PEM key.
 
 use kmu_hsm::crypto::asymmetric::PublicKey;
-use kmu_hsm::crypto::diagnosis::{Cause, Structure, contains, is_convertible_ssh_key};
+use kmu_hsm::crypto::diagnosis::{
+    Cause, Structure, contains, is_convertible_ssh_key, legacy_encryption,
+};
 use kmu_hsm::crypto::{Error, pem};
 use zeroize::Zeroizing;
 
-use super::caveat;
 use super::conversion::{
-    Conversion, Input, KeyKind, Problem, REWRITE_PRIVATE_KEY, REWRITE_PUBLIC_KEY,
+    Caveat, Conversion, Input, KeyKind, Problem, REWRITE_PRIVATE_KEY, REWRITE_PUBLIC_KEY,
 };
-use crate::text::utf8;
+use crate::text::{Encoding, utf8};
 
 /// Describes a file that has no PEM key of the `wanted` kind.
 pub fn problem(content: &[u8], wanted: KeyKind) -> Problem {
@@ -24,16 +25,59 @@ pub fn problem(content: &[u8], wanted: KeyKind) -> Problem {
         if format == wanted_format {
             return Problem::new(format!("the first or last line of its {kind} key is damaged"));
         }
-        return text_problem(format, &text, wanted).with_caveat(caveat::find(format, content));
+        return text_problem(format, &text, wanted).with_caveat(caveat(format, content));
     }
     if let Some(format) = Format::of_der(content) {
-        return der_problem(format, content, wanted).with_caveat(caveat::find(format, content));
+        return der_problem(format, content, wanted).with_caveat(caveat(format, content));
     }
 
     let label = kind.to_uppercase();
     let no_key =
         Problem::new(format!("it has no {kind} key in PEM form (-----BEGIN {label} KEY-----)"));
     if text.trim_ascii().is_empty() { no_key.refined("it is empty") } else { no_key }
+}
+
+/// Recognizes a file on which its format's usual conversion fails, or needs OpenSSL 3.
+fn caveat(format: Format, content: &[u8]) -> Option<Caveat> {
+    if let Some(flaw) = ssh_flaw(format, content) {
+        return Some(Caveat::Fails(format!("ssh-keygen can't convert it, because {flaw}")));
+    }
+
+    if matches!(format, Format::EncryptedKey | Format::Pkcs12)
+        && let Some(scheme) = legacy_encryption(content)
+    {
+        return Some(Caveat::Fails(format!(
+            "it uses {scheme}, which OpenSSL 3 decrypts only with its legacy provider"
+        )));
+    }
+
+    // OpenSSL 1.1.1 has no `-legacy`, and its `pkey` can't read the first two structures as DER.
+    // It also fails on an EC key that omits its public point.
+    let is_difficult_der = matches!(
+        Structure::of(content),
+        Some(Structure::EncryptedPkcs8 | Structure::RsaPublicKey | Structure::EcPrivateKey)
+    );
+    (format == Format::LegacyPkcs12 || is_difficult_der).then_some(Caveat::NeedsOpenSsl3)
+}
+
+/// Why `ssh-keygen` rejects the file, if that is an SSH key. It is stricter with private keys.
+fn ssh_flaw(format: Format, content: &[u8]) -> Option<&'static str> {
+    let (_, byte_order_mark) = Encoding::detect(content);
+    match format {
+        Format::SshPrivateKey | Format::SshPublicKey if !byte_order_mark.is_empty() => {
+            Some("it starts with a byte-order mark")
+        }
+        Format::SshPrivateKey if contains(content, b"KEY-----\r\n") => {
+            Some("its lines end with CRLF")
+        }
+        Format::SshPrivateKey if !content.starts_with(b"-----BEGIN OPENSSH PRIVATE KEY-----\n") => {
+            Some("its first line isn't exactly the BEGIN line")
+        }
+        Format::SshPrivateKey if !contains(content, b"-----END OPENSSH PRIVATE KEY-----\n") => {
+            Some("no newline directly follows its END line")
+        }
+        _ => None,
+    }
 }
 
 /// Describes a text file, leaving out the format's conversion if it would fail on this one.
@@ -118,7 +162,7 @@ fn is_fixed_by_conversion(error: Error, cause: Option<Cause>, wanted: KeyKind) -
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Format {
+enum Format {
     SshPrivateKey,
     SshPublicKey,
     Pkcs12,

@@ -4,7 +4,6 @@
 //! The full message is for standard error. Golden tests compare standard output, so the messages
 //! for it keep their wording, and name the same output file even if that exists.
 
-mod caveat;
 mod conversion;
 mod format;
 mod layout;
