@@ -112,8 +112,8 @@ fn settings(plan: &Plan) -> Vec<Input> {
 
         let text = line::setting(name, value).trim_end().to_owned();
         // A `# cluster:` line that was written by hand may have a real password.
-        let shown = match text.to_ascii_lowercase().split_once("password") {
-            Some((start, _)) if name == "cluster" => format!("{start}password = \"{MASK}\""),
+        let shown = match text.to_ascii_lowercase().find("password") {
+            Some(at) if name == "cluster" => format!("{}password = \"{MASK}\"", &text[..at]),
             _ => text.clone(),
         };
         inputs.push(Input { line: *line, text, shown });

@@ -237,6 +237,15 @@ fn invisible_change_to_a_command_is_shown() {
 }
 
 #[test]
+fn password_in_a_changed_setting_is_masked() {
+    let scratch = recorded(STRICT, SCRIPT);
+    let setting = "# cluster: user = [{ name = 'Carol', Password = 'hunter2_pwd' }]\n";
+    scratch.write("g.txt", setting.to_owned() + &scratch.read("g.txt"));
+    let printed = failed(&scratch, STRICT, SCRIPT);
+    assert!(printed.contains("'Carol'") && !printed.contains("hunter2"), "{printed}");
+}
+
+#[test]
 fn changed_options_fail() {
     let scratch = recorded(&["--login"], SCRIPT);
     scratch.write("cluster.toml", "fips_mode = false\n");
