@@ -451,10 +451,40 @@ fn management_tool_refuses_commands_if_the_ca_certificate_is_missing() {
 fn example_script_for_starting_a_container_runs_successfully() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
-    let output = start_container(&scratch, "admin_pwd");
+    let output = container_script(&scratch).output().unwrap();
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{errors}{}", scratch.read("users.log"));
     crate::support::openssl(&scratch.path(""), &["pkey", "-pubin", "-in", "signing.pem", "-noout"]);
+}
+
+/// `expect` matches whatever has arrived so far, such as a caution without the question after it.
+#[test]
+#[ignore = "needs expect and strace"]
+fn example_script_for_starting_a_container_waits_for_slow_output() {
+    let scratch = Scratch::new();
+    install(&scratch, &[]).succeeded();
+    let tool = "root/opt/cloudhsm/bin/cloudhsm_mgmt_util";
+    std::fs::remove_file(scratch.path(tool)).unwrap();
+    scratch.write_script(
+        tool,
+        "#!/bin/bash\nexec strace -f -o /dev/null -e trace=write -e inject=write:delay_exit=20000 \
+         bash -c 'exec -a \"$0\" \"${0%/*}/kmu\" \"$@\"' \"$0\" \"$@\"\n",
+    );
+
+    let finished = Finished(container_script(&scratch).output().unwrap());
+    assert_eq!(finished.status(), 0, "{}", scratch.read("users.log"));
+    assert_eq!(finished.stderr(), "");
+}
+
+#[test]
+#[ignore = "needs expect"]
+fn example_script_for_starting_a_container_treats_passwords_as_text() {
+    for password in ["never_failed", "pa$word[exit]"] {
+        let scratch = Scratch::new();
+        install(&scratch, &[]).succeeded();
+        let output = container_script(&scratch).env("CU_PASSWORD", password).output().unwrap();
+        assert_eq!(Finished(output).status(), 0, "{password}");
+    }
 }
 
 #[test]
@@ -468,21 +498,21 @@ fn example_script_for_starting_a_container_stops_at_the_step_that_fails() {
         install(&scratch, &[]).succeeded();
         scratch.create_private_dir("signing.pem");
 
-        let finished = Finished(start_container(&scratch, password));
+        let output = container_script(&scratch).env("CO_PASSWORD", password).output().unwrap();
+        let finished = Finished(output);
         assert_eq!(finished.status(), 1);
         assert_eq!(finished.stdout().lines().last(), Some(last_step));
     }
 }
 
-fn start_container(scratch: &Scratch, officer_password: &str) -> std::process::Output {
+fn container_script(scratch: &Scratch) -> Command {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/examples/container/start.sh");
-    scratch
-        .program(script)
+    let mut command = scratch.program(script);
+    command
         .env("HSM_IP", "10.0.0.1")
-        .envs([("CO_PASSWORD", officer_password), ("CU_PASSWORD", "application_pwd")])
-        .env("CLOUDHSM", scratch.path("root/opt/cloudhsm"))
-        .output()
-        .unwrap()
+        .envs([("CO_PASSWORD", "admin_pwd"), ("CU_PASSWORD", "application_pwd")])
+        .env("CLOUDHSM", scratch.path("root/opt/cloudhsm"));
+    command
 }
 
 /// Both configuration files stay unchanged.

@@ -4,34 +4,36 @@
 # Dockerfile runs `kmu install` instead of installing the vendor's package.
 set -eu
 
-cloudhsm=${CLOUDHSM:-/opt/cloudhsm}
+export cloudhsm=${CLOUDHSM:-/opt/cloudhsm}
+: "${CO_PASSWORD:?the password of admin}" "${CU_PASSWORD:?a password for the new user}"
 
 echo "* Starting the CloudHSM client"
 "$cloudhsm/bin/configure" -a "${HSM_IP:?the address of an HSM}"
 "$cloudhsm/bin/cloudhsm_client" "$cloudhsm/etc/cloudhsm_client.cfg" > client.log 2>&1 &
 client=$!
 trap 'kill "$client"' EXIT
-until grep -q 'libevmulti_init: Ready !' client.log; do
+until grep -qs 'libevmulti_init: Ready !' client.log; do
     kill -0 "$client" # Fails if the client has exited.
     sleep 0.1
 done
 "$cloudhsm/bin/configure" -m
 
 echo "* Creating the application user"
-expect -f - > users.log <<END
+expect -f - > users.log <<'END'
 set timeout 20
-spawn $cloudhsm/bin/cloudhsm_mgmt_util $cloudhsm/etc/cloudhsm_mgmt_util.cfg
+spawn $env(cloudhsm)/bin/cloudhsm_mgmt_util $env(cloudhsm)/etc/cloudhsm_mgmt_util.cfg
+# The colon matters: the caution before each change also says "failed".
+expect_before "failed:" { exit 1 }
 # By default, expect goes on after a timeout, and exits with 0.
 expect_after {
-    failed { exit 1 }
     timeout { exit 1 }
     eof { exit 1 }
 }
 expect "aws-cloudhsm>"
-send "loginHSM CO admin $CO_PASSWORD\r"
+send "loginHSM CO admin $env(CO_PASSWORD)\r"
 expect "success on server 0"
 expect "aws-cloudhsm>"
-send "createUser CU application $CU_PASSWORD\r"
+send "createUser CU application $env(CU_PASSWORD)\r"
 expect "Do you want to continue(y/n)?"
 send "y\r"
 expect "success on server 0"
