@@ -7,8 +7,7 @@ use clap::CommandFactory;
 
 use super::Cli;
 use super::mode::{self, MODES};
-use crate::shell::input::words::Word;
-use crate::shell::tool::asks_for_help;
+use crate::shell::input::words::{Word, asks_for_help};
 use crate::tools::key_mgmt_util::{secrets, tool};
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 use kmu_cluster_setup::run::journal::Argument;

@@ -7,11 +7,11 @@ use std::io::{self, Write};
 
 use super::completion::{Choice, Completer, Expected, NextWord};
 use super::input::filters::rejoin_quoted_filters;
-use super::input::words::{self, Word};
+use super::input::words::{self, Word, asks_for_help};
 use super::inspect;
 use super::output::wrap::{Window, fit};
 use super::presentation::Presentation;
-use super::tool::{Console, Tool, asks_for_help};
+use super::tool::{Console, Tool};
 use crate::files::blocking::Blocking;
 
 pub const NAME: &str = "keys";

@@ -19,11 +19,6 @@ use kmu_hsm::key::Key;
 /// Strips the prompt from a line. Returns `None` if the line doesn't start with one.
 pub type AfterPrompt = fn(&str) -> Option<&str>;
 
-/// Whether a word is a help request, either on its own or after a command.
-pub fn asks_for_help(word: &str) -> bool {
-    ["?", "-h", "--help"].contains(&word)
-}
-
 /// The hint shown when the tool rejects a comment as an unknown command.
 pub fn comment_hint() -> Hint {
     let cause = "the real tool doesn't accept comments here";

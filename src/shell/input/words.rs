@@ -131,6 +131,11 @@ pub fn join(words: &[Word]) -> Word {
     Word::new(words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" "))
 }
 
+/// Whether a word is a help request, either on its own or after a command.
+pub fn asks_for_help(word: &str) -> bool {
+    ["?", "-h", "--help"].contains(&word)
+}
+
 /// Returns the rest of the line if its first word is `shell`.
 pub fn strip_shell_keyword(line: &str) -> Option<&str> {
     let rest = line.trim_start_matches(' ').strip_prefix("shell")?;

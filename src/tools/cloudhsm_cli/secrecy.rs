@@ -5,8 +5,7 @@ use clap::{Arg, Command};
 use super::commands::prompt_commands;
 use super::completion::{command_of, option_of, takes_several};
 use crate::shell::input::secrets::Secrecy;
-use crate::shell::input::words::Word;
-use crate::shell::tool::asks_for_help;
+use crate::shell::input::words::{Word, asks_for_help};
 use crate::tools::passwords::{ParsedCommand, with_malformed_words};
 
 const SECRET: [&str; 2] = ["password", "change-password"];

@@ -15,15 +15,13 @@ use super::wording::FAREWELL;
 use crate::recording::prompt;
 use crate::shell::completion::Completer;
 use crate::shell::input::secrets::Secrecy;
-use crate::shell::input::words::{Word, is_comment, quoted};
+use crate::shell::input::words::{Word, asks_for_help, is_comment, quoted};
 use crate::shell::journal::note_convenience;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::warn_of_replay;
 use crate::shell::output::progress::ProgressHook;
 use crate::shell::output::wrap::Window;
-use crate::shell::tool::{
-    AfterPrompt, Console, FileArgument, LineOutcome, Tool, asks_for_help, comment_hint,
-};
+use crate::shell::tool::{AfterPrompt, Console, FileArgument, LineOutcome, Tool, comment_hint};
 use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::completion_source::CompletionSource;
 use crate::tools::key_view;

@@ -24,7 +24,7 @@ pub use server::QUIT;
 use super::command::{Command, CommandMode};
 use super::wording::Wording;
 use crate::shell::completion::suggest::nearest;
-use crate::shell::tool::asks_for_help;
+use crate::shell::input::words::asks_for_help;
 
 /// Every command, in the order that `help` lists them.
 pub static COMMANDS: &[&Command] = &[

@@ -3,8 +3,8 @@
 use super::failure_hints::failure_hints;
 use super::unknown::{nearest_name, unknown_reply};
 use super::{find, is_built_in_command, is_exit};
-use crate::shell::input::words::Word;
-use crate::shell::tool::{Console, LineOutcome, asks_for_help};
+use crate::shell::input::words::{Word, asks_for_help};
+use crate::shell::tool::{Console, LineOutcome};
 use crate::tools::key_mgmt_util::context::{Context, Presenter};
 use crate::tools::key_mgmt_util::language::{
     Arguments, Command, KeyLookup, PartitionQuery, Usage, parse,

@@ -52,7 +52,7 @@ pub use dispatch::run;
 pub use unknown::{advice_for, nearest_name};
 pub use unsupported::{is_unsupported, unsupported};
 
-use crate::shell::tool::asks_for_help;
+use crate::shell::input::words::asks_for_help;
 use crate::tools::key_mgmt_util::language::Command;
 
 /// Every command, in the order that the help table lists them.
