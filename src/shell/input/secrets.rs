@@ -73,8 +73,17 @@ fn without_secrets(line: &str, words: &[Word], secrecy: &[Secrecy]) -> String {
     if secrecy.iter().all(|secrecy| *secrecy == Secrecy::Plain) {
         return line.to_owned();
     }
-    let plain = words.iter().zip(secrecy).filter(|(_, secrecy)| **secrecy == Secrecy::Plain);
-    plain.map(|(word, _)| words::quoted(word)).collect::<Vec<_>>().join(" ")
+
+    // Without its `-h`, a recalled request for help would run the command. But a `-h` must not move
+    // into the place of a removed password.
+    let keeps_help = !secrecy.contains(&Secrecy::Secret);
+    let mut kept = Vec::new();
+    for (word, kind) in words.iter().zip(secrecy) {
+        if *kind == Secrecy::Plain || (keeps_help && words::asks_for_help(word)) {
+            kept.push(words::quoted(word));
+        }
+    }
+    kept.join(" ")
 }
 
 /// Masks the passwords in a line for recording. Returns `None` if the line can't be split, isn't a
