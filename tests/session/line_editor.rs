@@ -129,6 +129,46 @@ fn login_recalled_from_history_prompts_for_the_password() {
     }
 }
 
+/// Tries each way to ask for help at each `|`, and at the end.
+#[test]
+fn history_keeps_a_request_for_help_whole_unless_it_has_a_password() {
+    for (tool, prompt, file, deletion, login) in [
+        (&[][..], "Command:  ", "history", "deleteKey|-k 6", "loginHSM|-p secret_pwd|-u CU|-s a"),
+        (
+            &["cloudhsm_mgmt_util"],
+            "aws-cloudhsm>",
+            "history-cloudhsm_mgmt_util",
+            "deleteUser CU a",
+            "loginHSM|CU a secret_pwd -2fa file",
+        ),
+        (
+            &["cloudhsm-cli", "interactive"],
+            "aws-cloudhsm > ",
+            "history-cloudhsm-cli",
+            "user delete|--username a|--role admin",
+            "login|--password secret_pwd|--username a|--role admin",
+        ),
+    ] {
+        let scratch = Scratch::new();
+        let mut pty = scratch.on_terminal(&[&["--state", "state"], tool].concat());
+        let mut expected = String::from("#V2\n");
+        pty.expect(prompt);
+        for command in [deletion, login] {
+            let parts: Vec<_> = command.split('|').collect();
+            for at in 1..=parts.len() {
+                for help in ["-h", "--help", "?"] {
+                    let line = [&parts[..at], &[help], &parts[at..]].concat().join(" ");
+                    pty.send(&line).send("\r").expect(prompt);
+                    if command == deletion {
+                        expected += &format!("{line}\n");
+                    }
+                }
+            }
+        }
+        assert_eq!(scratch.read(&format!("state/{file}")), expected);
+    }
+}
+
 #[test]
 fn pressing_tab_turns_a_curve_name_or_user_name_into_an_id() {
     let scratch = Scratch::new();

@@ -27,14 +27,14 @@ impl Secrecy {
 
 /// Removes passwords and possible passwords from a line, so that it can be saved to the history.
 /// Returns `None` if the line can't be split or isn't a command, because the whole line might be a
-/// password.
+/// password, or if it is a request for help that may contain one.
 pub fn for_history(
     line: &str,
     secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
 ) -> Option<String> {
     let words = words::split(line).ok()?;
     let word_secrecy = secrecy(&words)?;
-    Some(without_secrets(line, &words, &word_secrecy))
+    without_secrets(line, &words, &word_secrecy)
 }
 
 /// Removes possible passwords from a line with a misspelled command or an unclosed quote, so that
@@ -48,7 +48,7 @@ pub fn mistyped_for_history(
     let words = split_leniently(line);
     let corrected_words = corrected(&words, nearest)?;
     let word_secrecy = secrecy(&corrected_words)?;
-    Some(without_secrets(line, &words, &word_secrecy))
+    without_secrets(line, &words, &word_secrecy)
 }
 
 /// Splits a line into words, falling back to splitting at whitespace if that fails. Otherwise, an
@@ -69,21 +69,27 @@ fn corrected(words: &[Word], nearest: impl Fn(&str) -> Option<&'static str>) -> 
     Some(corrected)
 }
 
-fn without_secrets(line: &str, words: &[Word], secrecy: &[Secrecy]) -> String {
-    if secrecy.iter().all(|secrecy| *secrecy == Secrecy::Plain) {
-        return line.to_owned();
-    }
-
-    // Without its `-h`, a recalled request for help would run the command. But a `-h` must not move
-    // into the place of a removed password.
-    let keeps_help = !secrecy.contains(&Secrecy::Secret);
+/// A request for help is kept whole or not at all, because a part of it could run the command.
+fn without_secrets(line: &str, words: &[Word], secrecy: &[Secrecy]) -> Option<String> {
     let mut kept = Vec::new();
     for (word, kind) in words.iter().zip(secrecy) {
-        if *kind == Secrecy::Plain || (keeps_help && words::asks_for_help(word)) {
+        let is_safe = match kind {
+            Secrecy::Plain => true,
+            Secrecy::Suspect => words::asks_for_help(word),
+            Secrecy::Secret => false,
+        };
+        if is_safe {
             kept.push(words::quoted(word));
         }
     }
-    kept.join(" ")
+
+    if kept.len() == words.len() {
+        return Some(line.to_owned());
+    }
+    if words.iter().any(|word| words::asks_for_help(word)) {
+        return None;
+    }
+    Some(kept.join(" "))
 }
 
 /// Masks the passwords in a line for recording. Returns `None` if the line can't be split, isn't a

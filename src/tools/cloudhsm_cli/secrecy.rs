@@ -137,19 +137,6 @@ mod tests {
     use super::*;
     use crate::shell::input::secrets::{for_history, masked};
 
-    #[test]
-    fn history_keeps_a_request_for_help() {
-        for help in ["-h", "--help", "?"] {
-            for line in [
-                format!("key {help}"),
-                format!("key delete --filter attr.label=a {help}"),
-                format!("user delete --username a {help} --role admin"),
-            ] {
-                assert_eq!(for_history(&line, secrecy).unwrap(), line);
-            }
-        }
-    }
-
     /// Also checks that masking a line replaces its password with asterisks.
     #[test]
     fn passwords_are_left_out_of_the_history() {

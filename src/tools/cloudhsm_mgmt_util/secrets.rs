@@ -95,17 +95,6 @@ mod tests {
     }
 
     #[test]
-    fn history_keeps_a_request_for_help_unless_it_would_become_the_password() {
-        for help in ["-h", "--help", "?"] {
-            let line = format!("deleteUser CU alice {help}");
-            assert_eq!(for_history(&line, secrecy).unwrap(), line);
-
-            let line = format!("loginHSM CO admin secret {help}");
-            assert_eq!(for_history(&line, secrecy).unwrap(), "loginHSM CO admin");
-        }
-    }
-
-    #[test]
     fn misplaced_password_is_left_out_of_the_history() {
         for (line, expected) in [
             ("help loginHSM CO admin secret", Some("help loginHSM")),
