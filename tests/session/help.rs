@@ -197,6 +197,19 @@ Usage: key list [--filter <FILTER>] [--max-items <MAX_ITEMS>]
 }
 
 #[test]
+fn synopsis_shows_a_required_choice_of_options() {
+    for (command, choice) in [
+        ("key unwrap aes-gcm", " (--data-path|--data) "),
+        ("crypto sign ecdsa", " (--data-path|--data) "),
+        ("crypto verify ecdsa", " (--signature-path|--signature) "),
+    ] {
+        let synopsis = errors_on_terminal(10, &format!("./kmu cloudhsm-cli {command} --help"));
+        assert!(synopsis.contains(choice), "{synopsis}");
+        assert_eq!(synopsis.matches("--data-path").count(), 1, "{synopsis}");
+    }
+}
+
+#[test]
 fn no_synopsis_is_printed_in_a_pipe_with_json_or_under_a_real_name() {
     for script in [
         "./kmu genECCKeyPair -h | cat",

@@ -14,9 +14,25 @@ pub fn synopsis(words: &[Word]) -> Synopsis {
     let name = &words[..words.len() - arguments.len()];
 
     let mut flags = Vec::new();
+    // The options of a required group are alternatives, such as `--data-path` and `--data`.
+    let mut alternatives = Vec::new();
+    for group in command.get_groups().filter(|group| group.is_required_set()) {
+        let mut names = Vec::new();
+        for option in command.get_arguments() {
+            if group.get_args().any(|id| id == option.get_id())
+                && let Some(long_name) = option.get_long()
+            {
+                names.push(format!("--{long_name}"));
+                alternatives.push(long_name);
+            }
+        }
+        let name = format!("({})", names.join("|"));
+        flags.push(FlagSyntax { name, placeholder: String::from("<VALUE>"), is_optional: false });
+    }
+
     for option in command.get_arguments() {
         let Some(long_name) = option.get_long() else { continue };
-        if option.is_hide_set() || option.is_global_set() {
+        if option.is_hide_set() || option.is_global_set() || alternatives.contains(&long_name) {
             continue;
         }
 
