@@ -479,11 +479,13 @@ fn example_script_for_starting_a_container_waits_for_slow_output() {
 #[test]
 #[ignore = "needs expect"]
 fn example_script_for_starting_a_container_treats_passwords_as_text() {
-    for password in ["never_failed", "pa$word[exit]"] {
+    for password in ["never_failed", "pa$word[exit]", "several words"] {
         let scratch = Scratch::new();
         install(&scratch, &[]).succeeded();
         let output = container_script(&scratch).env("CU_PASSWORD", password).output().unwrap();
         assert_eq!(Finished(output).status(), 0, "{password}");
+        let log = scratch.read("users.log");
+        assert!(!log.contains(password) && !log.contains("admin_pwd"), "{log}");
     }
 }
 
@@ -502,6 +504,7 @@ fn example_script_for_starting_a_container_stops_at_the_step_that_fails() {
         let finished = Finished(output);
         assert_eq!(finished.status(), 1);
         assert_eq!(finished.stdout().lines().last(), Some(last_step));
+        assert!(finished.stderr().contains("failed"), "{}", finished.stderr());
     }
 }
 

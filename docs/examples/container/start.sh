@@ -5,21 +5,22 @@
 set -eu
 
 export cloudhsm=${CLOUDHSM:-/opt/cloudhsm}
-: "${CO_PASSWORD:?the password of admin}" "${CU_PASSWORD:?a password for the new user}"
+: "${CO_PASSWORD:?set this to the password of admin}" "${CU_PASSWORD:?set this to a password for the new user}"
 
 echo "* Starting the CloudHSM client"
 "$cloudhsm/bin/configure" -a "${HSM_IP:?the address of an HSM}"
+: > client.log # An earlier run's log already says "Ready".
 "$cloudhsm/bin/cloudhsm_client" "$cloudhsm/etc/cloudhsm_client.cfg" > client.log 2>&1 &
 client=$!
 trap 'kill "$client"' EXIT
-until grep -qs 'libevmulti_init: Ready !' client.log; do
+until grep -q 'libevmulti_init: Ready !' client.log; do
     kill -0 "$client" # Fails if the client has exited.
     sleep 0.1
 done
 "$cloudhsm/bin/configure" -m
 
 echo "* Creating the application user"
-expect -f - > users.log <<'END'
+expect -f - > users.log <<'END' || { cat users.log >&2; exit 1; }
 set timeout 20
 spawn $env(cloudhsm)/bin/cloudhsm_mgmt_util $env(cloudhsm)/etc/cloudhsm_mgmt_util.cfg
 # The colon matters: the caution before each change also says "failed".
@@ -30,10 +31,17 @@ expect_after {
     eof { exit 1 }
 }
 expect "aws-cloudhsm>"
-send "loginHSM CO admin $env(CO_PASSWORD)\r"
+# With -hpswd, the passwords aren't echoed to the log.
+send "loginHSM CO admin -hpswd\r"
+expect "password:"
+send -- "$env(CO_PASSWORD)\r"
 expect "success on server 0"
 expect "aws-cloudhsm>"
-send "createUser CU application $env(CU_PASSWORD)\r"
+send "createUser CU application -hpswd\r"
+expect "password:"
+send -- "$env(CU_PASSWORD)\r"
+expect "password:"
+send -- "$env(CU_PASSWORD)\r"
 expect "Do you want to continue(y/n)?"
 send "y\r"
 expect "success on server 0"
