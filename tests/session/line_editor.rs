@@ -122,10 +122,13 @@ fn login_recalled_from_history_prompts_for_the_password() {
             .expect(prompt)
             .send("\x04")
             .wait();
-        let mut pty = scratch.on_terminal(tool);
-        pty.expect(prompt).send("\x1b[A\r").expect("Enter password: ");
-        pty.send("example_pwd\r").expect(success);
-        assert!(!pty.output().contains("example_pwd\r\n\r"), "{}", pty.screen());
+        // The second round recalls the entry that the first one leaves.
+        for _ in 0..2 {
+            let mut pty = scratch.on_terminal(tool);
+            pty.expect(prompt).send("\x1b[A\r").expect("Enter password: ");
+            pty.send("example_pwd\r").expect(success);
+            assert!(!pty.output().contains("example_pwd\r\n\r"), "{}", pty.screen());
+        }
     }
 }
 

@@ -494,7 +494,9 @@ fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool, presentatio
 
     let secrecy = |words: &[Word]| tool.secrecy(words);
     if let Some(entry) = secrets::for_history(command, secrecy) {
-        terminal.remember(&entry);
+        // A recalled login has already lost its password, so its user name would be taken for one.
+        let is_recalled = terminal.is_in_history(command);
+        terminal.remember(if is_recalled { command } else { &entry });
     } else if let Some(entry) =
         secrets::mistyped_for_history(command, |name| tool.nearest_command(name), secrecy)
     {
