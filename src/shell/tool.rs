@@ -4,7 +4,7 @@ use std::io;
 use std::path::Path;
 
 use super::completion::Completer;
-use super::input::secrets::Secrecy;
+use super::input::secrets::{HistoryEntry, Secrecy};
 use super::input::words::Word;
 use super::journal::{self, Replaced, ValueKind};
 pub use super::outcome::LineOutcome;
@@ -96,9 +96,11 @@ pub trait Tool {
     /// unknown word isn't returned because it might be a password.
     fn command_name(&self, words: &[Word]) -> Option<String>;
 
-    /// Rewrites a command whose password option has no value so that it prompts for the password.
-    /// Returns `None` for other commands. The history omits passwords, so recalled commands need
-    /// this.
+    /// Decides how the history keeps a complete command.
+    fn history_entry(&self, words: &[Word]) -> HistoryEntry;
+
+    /// Rewrites a command whose password option has no value, as in an entry of the history, so
+    /// that it prompts for the password. Returns `None` for other commands.
     fn asking_for_password(&self, _words: Vec<Word>) -> Option<Vec<Word>> {
         None
     }

@@ -18,6 +18,7 @@ mod file_io;
 mod fips_mode;
 mod global_options;
 mod help;
+mod history;
 mod ineffective_settings;
 mod inspect;
 mod installation;

@@ -198,17 +198,6 @@ fn completion_escapes_control_characters_in_labels() {
 }
 
 #[test]
-fn mistyped_login_is_recalled_without_its_password_and_left_out_of_the_history_file() {
-    let scratch = Scratch::new();
-    let mut pty = scratch.on_plain_terminal("xterm", &["--state", "state"]);
-    pty.enter("LoginHSM -u CU -s example_user -p example_pwd").expect("did you mean loginHSM?");
-    pty.prompt().send("\x10").expect("LoginHSM -u CU -s example_user -p");
-    pty.send("\x01\x04l\x05 example_pwd\r").expect("Cfm3LoginHSM returned: 0x00").exit();
-    let history = scratch.read("state/history");
-    assert!(history.contains("\nloginHSM -u CU") && !history.contains("LoginHSM"), "{history}");
-}
-
-#[test]
 fn greeting_is_shown_unless_the_program_is_named_key_mgmt_util() {
     let scratch = Scratch::new();
     let text = scratch.on_plain_terminal("xterm", &["--state", "s"]).prompt().output();

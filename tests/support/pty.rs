@@ -165,6 +165,21 @@ impl Pty {
         self
     }
 
+    /// Waits until one of `texts` is printed after the previous match, and returns the earliest.
+    #[track_caller]
+    pub fn expect_any<'t>(&mut self, texts: &[&'t str]) -> &'t str {
+        let earliest = |pty: &Self| {
+            let output = &pty.output[pty.matched..];
+            (0..output.len()).find_map(|start| {
+                texts.iter().copied().find(|text| output[start..].starts_with(text.as_bytes()))
+            })
+        };
+        self.read_until(&texts.join(" or "), |pty| earliest(pty).is_some());
+        let text = earliest(self).unwrap();
+        self.expect(text);
+        text
+    }
+
     /// Waits for the next prompt.
     #[track_caller]
     pub fn prompt(&mut self) -> &mut Self {

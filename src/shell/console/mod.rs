@@ -8,7 +8,7 @@ use std::io::{self, Read, Write};
 
 use super::current_line::CurrentLine;
 use super::input::line::{self, Line, LineRead};
-use super::input::secrets;
+use super::input::secrets::{self, HistoryEntry};
 use super::input::typography::password_remark;
 use super::input::words::{self, Word};
 use super::journal::note_convenience;
@@ -155,8 +155,7 @@ impl ShellConsole {
             remember(terminal, &command, tool, presentation);
             terminal.leave_raw_mode_if_named_in(&command);
         }
-        if terminal.may_be_recalled() {
-            // The history omits passwords, so a recalled command has to prompt for its own.
+        if terminal.may_be_recalled() && !tool.is_continuing() {
             text = with_password_prompt(text, tool);
         }
         Ok(Line::Text(text))
@@ -482,8 +481,7 @@ fn masked_comment(line: &str, tool: &dyn Tool) -> Option<String> {
     Some(format!("#{}", tool.masked_comment(text)))
 }
 
-/// Adds a command to the history with its passwords removed. Mistyped commands are kept in memory
-/// but not saved to the history file.
+/// Adds a command to the history, and to the history file unless it may hold a password.
 fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool, presentation: Presentation) {
     // `keys` is kmu's own command. The tool doesn't know it, and it takes no password.
     let keys_command = KeysCommand::parse(command, tool, presentation);
@@ -492,20 +490,20 @@ fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool, presentatio
         return;
     }
 
-    let secrecy = |words: &[Word]| tool.secrecy(words);
-    if let Some(entry) = secrets::for_history(command, secrecy) {
-        // A recalled login has already lost its password, so its user name would be taken for one.
-        let is_recalled = terminal.is_in_history(command);
-        terminal.remember(if is_recalled { command } else { &entry });
-    } else if let Some(entry) =
-        secrets::mistyped_for_history(command, |name| tool.nearest_command(name), secrecy)
-    {
-        terminal.remember_without_saving(&entry);
+    let entry = match words::split(command) {
+        Ok(words) if words.is_empty() => return,
+        Ok(words) => tool.history_entry(&words),
+        Err(_) => HistoryEntry::MemoryOnly,
+    };
+    match entry {
+        HistoryEntry::Saved => terminal.remember(command),
+        HistoryEntry::WithoutPassword(words) => terminal.remember(&words::join(&words)),
+        HistoryEntry::MemoryOnly => terminal.remember_without_saving(command),
     }
 }
 
 /// Rewrites a command whose password option has no value so that it prompts for the password.
-/// Commands recalled from the history look like that, because they are saved without passwords.
+/// A command looks like that if the history has removed its password.
 fn with_password_prompt(line: Word, tool: &dyn Tool) -> Word {
     let Ok(words) = words::split(&line) else { return line };
     match tool.asking_for_password(words) {

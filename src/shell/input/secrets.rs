@@ -1,4 +1,4 @@
-//! Removes or masks the passwords in a line before it is echoed, recorded or saved to the history.
+//! Keeps the passwords in a line out of its echo, of recordings and of the history file.
 
 use super::words::{self, Word};
 use kmu_hsm::user::PASSWORD_LENGTH;
@@ -25,30 +25,43 @@ impl Secrecy {
     }
 }
 
-/// Removes passwords and possible passwords from a line, so that it can be saved to the history.
-/// Returns `None` if the line can't be split or isn't a command, because the whole line might be a
-/// password, or if it is a request for help that may contain one.
-pub fn for_history(
-    line: &str,
-    secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
-) -> Option<String> {
-    let words = words::split(line).ok()?;
-    let word_secrecy = secrecy(&words)?;
-    without_secrets(line, &words, &word_secrecy)
+/// How the history keeps a command. A recalled line never means something else, and no possible
+/// password reaches the history file.
+#[derive(Debug, PartialEq, Eq)]
+pub enum HistoryEntry {
+    /// The line is saved as it was typed.
+    Saved,
+    /// These words replace the line. They are the same command, but prompt for its password.
+    WithoutPassword(Vec<Word>),
+    /// The line can be recalled as it was typed until kmu exits, and isn't saved.
+    MemoryOnly,
 }
 
-/// Removes possible passwords from a line with a misspelled command or an unclosed quote, so that
-/// it can go into the history. Returns `None` if `nearest` finds no command similar to the first
-/// word, because that word may itself be a password.
-pub fn mistyped_for_history(
-    line: &str,
-    nearest: impl Fn(&str) -> Option<&'static str>,
-    secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
-) -> Option<String> {
-    let words = split_leniently(line);
-    let corrected_words = corrected(&words, nearest)?;
-    let word_secrecy = secrecy(&corrected_words)?;
-    without_secrets(line, &words, &word_secrecy)
+impl HistoryEntry {
+    /// Chooses the entry for a line whose words have this `secrecy`, which is `None` if the line
+    /// isn't a command.
+    ///
+    /// If the line has one password and no suspect word, `without_password` is called with that
+    /// password's index. It returns `None` unless the command is well-formed and can prompt for it.
+    pub fn choose(
+        secrecy: Option<Vec<Secrecy>>,
+        without_password: impl FnOnce(usize) -> Option<Vec<Word>>,
+    ) -> Self {
+        let Some(secrecy) = secrecy else { return Self::MemoryOnly };
+        let hidden: Vec<_> =
+            (0..secrecy.len()).filter(|at| secrecy[*at] != Secrecy::Plain).collect();
+
+        if hidden.is_empty() {
+            return Self::Saved;
+        }
+        if let [at] = hidden[..]
+            && secrecy[at] == Secrecy::Secret
+            && let Some(words) = without_password(at)
+        {
+            return Self::WithoutPassword(words);
+        }
+        Self::MemoryOnly
+    }
 }
 
 /// Splits a line into words, falling back to splitting at whitespace if that fails. Otherwise, an
@@ -58,38 +71,6 @@ fn split_leniently(line: &str) -> Vec<Word> {
         Ok(words) => words,
         Err(_) => line.split_whitespace().map(|word| Word::new(word.to_owned())).collect(),
     }
-}
-
-/// Corrects a misspelled command name, the first of `words`, by calling `nearest` on it. Returns
-/// `None` if there is no similar command.
-fn corrected(words: &[Word], nearest: impl Fn(&str) -> Option<&'static str>) -> Option<Vec<Word>> {
-    let (first, rest) = words.split_first()?;
-    let mut corrected = vec![Word::new(nearest(first)?.to_owned())];
-    corrected.extend_from_slice(rest);
-    Some(corrected)
-}
-
-/// A request for help is kept whole or not at all, because a part of it could run the command.
-fn without_secrets(line: &str, words: &[Word], secrecy: &[Secrecy]) -> Option<String> {
-    let mut kept = Vec::new();
-    for (word, kind) in words.iter().zip(secrecy) {
-        let is_safe = match kind {
-            Secrecy::Plain => true,
-            Secrecy::Suspect => words::asks_for_help(word),
-            Secrecy::Secret => false,
-        };
-        if is_safe {
-            kept.push(words::quoted(word));
-        }
-    }
-
-    if kept.len() == words.len() {
-        return Some(line.to_owned());
-    }
-    if words.iter().any(|word| words::asks_for_help(word)) {
-        return None;
-    }
-    Some(kept.join(" "))
 }
 
 /// Masks the passwords in a line for recording. Returns `None` if the line can't be split, isn't a
@@ -156,8 +137,11 @@ fn classify_leniently(
     if let Some(word_secrecy) = classify(words) {
         return Some(word_secrecy);
     }
-    let corrected_words = corrected(words, nearest)?;
-    classify(&corrected_words)
+
+    let (name, arguments) = words.split_first()?;
+    let mut corrected = vec![Word::new(nearest(name)?.to_owned())];
+    corrected.extend_from_slice(arguments);
+    classify(&corrected)
 }
 
 fn is_safe_to_show(word: &str, secrecy: Secrecy) -> bool {

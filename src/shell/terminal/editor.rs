@@ -104,10 +104,6 @@ impl LineEditor {
         self.had_editing_keys
     }
 
-    pub fn is_in_history(&self, line: &str) -> bool {
-        self.editor.history().iter().any(|entry| entry == line)
-    }
-
     /// Adds a line to the session's history.
     pub fn remember(&mut self, line: &str) {
         // Ignore errors: at worst, the line can't be recalled.

@@ -23,6 +23,11 @@ pub fn load(path: &Path) -> io::Result<Vec<String>> {
 /// Appends a command unless it repeats the last one. The file is locked, so concurrent sessions are
 /// safe.
 pub fn append(path: &Path, command: &str) -> io::Result<()> {
+    // Ctrl-V can insert a line break, and the command would then be read back in pieces.
+    if !is_command(command) {
+        return Ok(());
+    }
+
     let mut file = File::options()
         .read(true)
         .write(true)
@@ -110,6 +115,16 @@ mod tests {
         assert_eq!((entries.len(), entries[0].as_str()), (MAX_ENTRIES, "2"));
         assert_eq!(entries[MAX_ENTRIES - 2..], [r"a\\b\n", "c"]);
         assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+    }
+
+    #[test]
+    fn command_with_a_line_break_is_not_saved() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("history");
+        for command in ["one", "deleteKey -k 6\n-h", "deleteKey -k 6\r"] {
+            append(&path, command).unwrap();
+        }
+        assert_eq!(load(&path).unwrap(), ["one"]);
     }
 
     proptest! {

@@ -58,10 +58,6 @@ impl Terminal {
         Ok(Self { reader: LineReader::new(io::stdin(), mode)?, editor: None })
     }
 
-    pub fn is_in_history(&self, line: &str) -> bool {
-        self.editor.as_ref().is_some_and(|editor| editor.is_in_history(line))
-    }
-
     /// Adds a line to the editor's history, if any, and to the history file.
     pub fn remember(&mut self, line: &str) {
         if let Some(editor) = &mut self.editor {

@@ -4,11 +4,14 @@ use clap::{Arg, Command};
 
 use super::commands::prompt_commands;
 use super::completion::{command_of, option_of, takes_several};
-use crate::shell::input::secrets::Secrecy;
+use crate::shell::input::filters::rejoin_quoted_filters;
+use crate::shell::input::secrets::{HistoryEntry, Secrecy};
 use crate::shell::input::words::{Word, asks_for_help};
 use crate::tools::passwords::{ParsedCommand, with_malformed_words};
 
 const SECRET: [&str; 2] = ["password", "change-password"];
+
+const PASSWORD_OPTION: &str = "--password";
 
 /// The options that take user names.
 const NAMES: [&str; 2] = ["username", "share-crypto-users"];
@@ -90,14 +93,68 @@ fn inline_option_secrecy(preceding_words: &[Word], option: &str, value: &str) ->
     Some(Secrecy::suspect_if(!are_both_plain))
 }
 
+/// Decides how the history keeps a line. A valid command loses the value of its `--password`,
+/// unless it is a login with MFA.
+pub fn history_entry(words: &[Word]) -> HistoryEntry {
+    let Ok(matches) = prompt_commands().try_get_matches_from(rejoin_quoted_filters(words)) else {
+        return HistoryEntry::choose(for_echo(words), |_| None);
+    };
+    let login = matches.subcommand_matches("login");
+    let has_mfa = login.is_some_and(|login| login.subcommand().is_some());
+
+    HistoryEntry::choose(Some(valid_command_secrecy(words)), |password_at| {
+        if has_mfa || words[password_at - 1].as_str() != PASSWORD_OPTION {
+            return None;
+        }
+        let mut entry = words.to_vec();
+        entry.remove(password_at);
+        if asking_for_password(entry.clone()).is_some() { Some(entry) } else { None }
+    })
+}
+
+/// Classifies the words of a command that clap accepts, however its options are written. None of
+/// them is stray, so only the value of an option can hold a password.
+fn valid_command_secrecy(words: &[Word]) -> Vec<Secrecy> {
+    let mut classes = Vec::new();
+    // The name of the latest option.
+    let mut option = "";
+    for word in words {
+        let mut value = word.as_str();
+        if let Some(name) = word.strip_prefix("--") {
+            (option, value) = name.split_once('=').unwrap_or((name, ""));
+        }
+
+        if SECRET.contains(&option) && !value.is_empty() {
+            classes.push(Secrecy::Secret);
+        } else {
+            classes.push(Secrecy::suspect_if(NAMES.contains(&option) && value.contains(':')));
+        }
+    }
+
+    let parsed = ParsedCommand { takes_password: takes_password(words), is_rejected: false };
+    with_malformed_words(words, classes, parsed)
+}
+
 /// Returns `words` without a `--password` that has no value, so that the command prompts for the
-/// password. Returns `None` if `--password` is absent or has a value.
+/// password. Returns `None` if `--password` is absent or has a value, or if the command takes none.
 pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
-    let at = words.iter().position(|word| word.as_str() == "--password")?;
+    let at = words.iter().position(|word| word.as_str() == PASSWORD_OPTION)?;
+    let has_value = words.get(at + 1).is_some_and(|next| !next.starts_with("--"));
+    let root = prompt_commands();
+    let (command, _) = command_of(&root, &words);
+    if has_value || option_of(command, PASSWORD_OPTION).is_none() {
+        return None;
+    }
+
     words.remove(at);
-    let ends_option = |word: &Word| word.starts_with("--") || word.as_str() == "mfa-token-sign";
-    let lacks_value = words.get(at).is_none_or(ends_option);
-    if lacks_value { Some(words) } else { None }
+    Some(words)
+}
+
+/// Whether `words` start with a command that has an option for a password.
+fn takes_password(words: &[Word]) -> bool {
+    let root = prompt_commands();
+    let (command, _) = command_of(&root, words);
+    command.get_arguments().any(is_secret)
 }
 
 fn is_secret(option: &Arg) -> bool {
@@ -135,38 +192,75 @@ fn is_value(option: &Arg, word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::input::secrets::{for_history, masked};
+    use crate::shell::input::secrets::masked;
+    use crate::shell::input::words::split;
 
-    /// Also checks that masking a line replaces its password with asterisks.
     #[test]
-    fn passwords_are_left_out_of_the_history() {
-        for (line, expected) in [
-            (
-                "login --username a --password secret --role admin",
-                Some("login --username a --password --role admin"),
-            ),
-            ("login --username a --password=secret", Some("login --username a")),
-            ("login --username a secret", Some("login --username a")),
-            ("user create --password secret secret", Some("user create --password")),
-            ("login --username a:secret --role admin", Some("login --username --role admin")),
-            ("login --username a --role secret", Some("login --username a --role")),
-            (
-                "key list --filter attr.label=a --password secret",
-                Some("key list --filter attr.label=a"),
-            ),
-            (
-                "key list --filter attr.label=a attr.class=b",
-                Some("key list --filter attr.label=a attr.class=b"),
-            ),
-            ("login --username a\t--password\tsecret", Some("login --username")),
-            ("secret", None),
-        ] {
-            assert_eq!(for_history(line, secrecy).as_deref(), expected, "{line}");
-        }
+    fn password_is_masked() {
         let line = "login --password my_secret --username a";
-        assert_eq!(
-            masked(line, secrecy).unwrap().as_str(),
-            "login --password ******** --username a"
-        );
+        assert_eq!(masked(line, secrecy).unwrap(), "login --password ******** --username a");
+    }
+
+    #[test]
+    fn valid_command_is_saved_without_its_password_and_prompts_for_it() {
+        for line in [
+            "login --username a --password secret --role admin",
+            "login --password secret --username=a --role=admin",
+            "user change-password --username a --role admin --deregister-mfa --password secret",
+            "cluster activate --password secret",
+        ] {
+            let saved = split(&line.replace(" secret", "")).unwrap();
+            let run = split(&line.replace(" --password secret", "")).unwrap();
+            assert_eq!(asking_for_password(saved.clone()), Some(run), "{line}");
+            assert_eq!(history_entry(&split(line).unwrap()), HistoryEntry::WithoutPassword(saved));
+        }
+    }
+
+    #[test]
+    fn line_without_a_possible_password_is_saved_whole() {
+        for line in [
+            "key list --filter attr.label=a attr.class=b",
+            "key list -v --filter=attr.label=a --max-items=3",
+            "key list --filter attr.label=\"a b\" -v",
+            "--cluster-id=a key list",
+            "login --username a --role admin mfa-token-sign --token t",
+            "key delete --filter attr.label=a -h",
+        ] {
+            assert_eq!(history_entry(&split(line).unwrap()), HistoryEntry::Saved, "{line}");
+        }
+    }
+
+    #[test]
+    fn other_lines_with_a_possible_password_are_not_saved() {
+        for line in [
+            "login --username a --role admin --password=secret",
+            "login --password secret --username a --role admin mfa-token-sign --token t",
+            "login --username a --role admin --password secret mfa-token-sign --token t",
+            "user change-mfa token-sign --username a --role admin --deregister --change-password x",
+            "--cluster-id a login --username a --role admin --password secret",
+            "login --username a --password secret",
+            "login --username a --role admin --password secret -h",
+            "login --username a secret",
+            "user create --password secret secret",
+            "login --username a:secret --role admin",
+            "login --username=a:secret --role admin",
+            "login --username a --role secret",
+            "key list --filter attr.label=a --password secret",
+            "login --role admin --username a\t--password\tsecret",
+            "secret",
+        ] {
+            assert_eq!(history_entry(&split(line).unwrap()), HistoryEntry::MemoryOnly, "{line}");
+        }
+    }
+
+    #[test]
+    fn only_a_command_that_takes_a_password_prompts_for_one() {
+        for line in [
+            "key delete --filter attr.label=a --password",
+            "user delete --username a --password --role admin",
+            "login --username a --role admin --password mfa-token-sign --token t",
+        ] {
+            assert_eq!(asking_for_password(split(line).unwrap()), None, "{line}");
+        }
     }
 }

@@ -10,7 +10,7 @@ use super::synopsis::synopsis;
 use super::{completion, invalid_values, journal, secrecy, usage_errors};
 use crate::shell::completion::Completer;
 use crate::shell::input::filters::rejoin_quoted_filters;
-use crate::shell::input::secrets::Secrecy;
+use crate::shell::input::secrets::{HistoryEntry, Secrecy};
 use crate::shell::input::words::{self, Word};
 use crate::shell::output::messages::without_passwords;
 use crate::shell::output::progress::ProgressHook;
@@ -46,6 +46,12 @@ impl CloudhsmCli {
 
     pub(super) fn with_finder(self, finder: Option<CommandFinder>) -> Self {
         Self { finder, ..self }
+    }
+
+    /// Whether a line is a comment. Comments are ignored, because they are often pasted along with
+    /// commands.
+    fn is_comment(&self, words: &[Word]) -> bool {
+        self.pending.is_empty() && words.first().is_some_and(|word| word.starts_with('#'))
     }
 
     /// Answers a line that isn't a command to run: with the commands that may be meant, or else
@@ -191,8 +197,7 @@ impl Tool for CloudhsmCli {
     }
 
     fn run(&mut self, words: &[Word], console: &mut dyn Console) -> LineOutcome {
-        if self.pending.is_empty() && words[0].starts_with('#') {
-            // Ignore comments, which are often pasted along with commands.
+        if self.is_comment(words) {
             return LineOutcome::Nothing;
         }
 
@@ -227,7 +232,7 @@ impl Tool for CloudhsmCli {
     fn whole_command(&self, line: &str) -> Option<Word> {
         let Ok(words) = words::split(line) else { return Some(Word::new(line.to_owned())) };
         let last_word = words.last()?;
-        if is_continuation(last_word) {
+        if is_continuation(last_word) && !self.is_comment(&words) {
             return None;
         }
 
@@ -254,6 +259,10 @@ impl Tool for CloudhsmCli {
         let (_, options) = completion::command_of(&prompt_commands(), &words);
         let name = &words[..words.len() - options.len()];
         if name.is_empty() { None } else { Some(words::join(name).to_string()) }
+    }
+
+    fn history_entry(&self, words: &[Word]) -> HistoryEntry {
+        secrecy::history_entry(words)
     }
 
     fn asking_for_password(&self, words: Vec<Word>) -> Option<Vec<Word>> {

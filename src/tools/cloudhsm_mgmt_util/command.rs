@@ -130,6 +130,14 @@ impl Command {
         })
     }
 
+    /// Returns the words after the last value, such as a misspelled flag or one without its value.
+    pub fn unused_words<'w>(&self, words: &'w [Word]) -> &'w [Word] {
+        match self.values(words).last() {
+            Some((at, _)) => &words[at + 1..],
+            None => words,
+        }
+    }
+
     /// Returns the index in `words` of the first value of this kind.
     pub fn position(&self, kind: ValueKind, words: &[impl AsRef<str>]) -> Option<usize> {
         self.values(words).find(|(_, parameter)| parameter.kind == kind).map(|(at, _)| at)

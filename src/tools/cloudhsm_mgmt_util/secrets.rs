@@ -2,8 +2,8 @@
 
 use super::command::{Command, Role};
 use super::commands::{Lookup, find, login_type};
-use super::parameter::ValueKind;
-use crate::shell::input::secrets::Secrecy;
+use super::parameter::{HIDDEN, ValueKind};
+use crate::shell::input::secrets::{HistoryEntry, Secrecy};
 use crate::shell::input::words::Word;
 use crate::tools::passwords::{ParsedCommand, with_malformed_words};
 
@@ -29,6 +29,23 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
         }
         _ => None,
     }
+}
+
+/// Decides how the history keeps a line. In a well-formed command, `-hpswd` replaces the password,
+/// because the next word would otherwise take its place.
+pub fn history_entry(words: &[Word]) -> HistoryEntry {
+    HistoryEntry::choose(secrecy(words), |password_at| {
+        let (name, arguments) = words.split_first()?;
+        let Lookup::Command(command) = find(name) else { return None };
+        let user_type = &arguments[command.position(ValueKind::UserType, arguments)?];
+        if login_type(user_type).is_none() || !command.unused_words(arguments).is_empty() {
+            return None;
+        }
+
+        let mut entry = words.to_vec();
+        entry[password_at] = Word::new(HIDDEN.to_owned());
+        Some(entry)
+    })
 }
 
 /// Classifies the words after the name of `command`.
@@ -79,7 +96,8 @@ fn is_user_type(word: &Word) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::input::secrets::{for_history, masked};
+    use crate::shell::input::secrets::masked;
+    use crate::shell::input::words::split;
 
     #[test]
     fn passwords_are_masked() {
@@ -95,21 +113,38 @@ mod tests {
     }
 
     #[test]
-    fn misplaced_password_is_left_out_of_the_history() {
-        for (line, expected) in [
-            ("help loginHSM CO admin secret", Some("help loginHSM")),
-            ("changePswd CU secret", Some("changePswd CU")),
-            ("createUser secret", Some("createUser")),
-            ("loginHSM CO admin password secret", Some("loginHSM CO admin")),
-            ("listUsers secret", Some("listUsers")),
-            ("loginHSM CO admin:secret", Some("loginHSM CO")),
-            ("loginHSM CO admin:secret -hpswd", Some("loginHSM CO -hpswd")),
-            ("loginHSM secret admin password", Some("loginHSM")),
-            ("loginHSM -p secret -u", Some("loginHSM")),
-            ("secret", None),
+    fn history_replaces_the_password_of_a_well_formed_command() {
+        for line in [
+            "loginHSM CO admin secret",
+            "login CO admin secret -2fa f",
+            "createUser CU 'a b' secret",
+            "changePswd CO admin secret -2fa f",
+        ] {
+            let saved = split(&line.replace("secret", HIDDEN)).unwrap();
+            assert_eq!(history_entry(&saved), HistoryEntry::Saved, "{line}");
+            assert_eq!(history_entry(&split(line).unwrap()), HistoryEntry::WithoutPassword(saved));
+        }
+        for line in ["loginHSM co admin secret", "loginHSM CO admin secret -2fa"] {
+            assert_eq!(history_entry(&split(line).unwrap()), HistoryEntry::MemoryOnly, "{line}");
+        }
+    }
+
+    #[test]
+    fn line_with_a_misplaced_password_is_neither_recorded_nor_saved() {
+        for line in [
+            "help loginHSM CO admin secret",
+            "changePswd CU secret",
+            "createUser secret",
+            "loginHSM CO admin password secret",
+            "listUsers secret",
+            "loginHSM CO admin:secret",
+            "loginHSM CO admin:secret -hpswd",
+            "loginHSM secret admin password",
+            "loginHSM -p secret -u",
+            "secret",
         ] {
             assert!(masked(line, secrecy).is_none(), "{line}");
-            assert_eq!(for_history(line, secrecy).as_deref(), expected);
+            assert_eq!(history_entry(&split(line).unwrap()), HistoryEntry::MemoryOnly, "{line}");
         }
     }
 }

@@ -14,7 +14,7 @@ use super::servers::Servers;
 use super::wording::FAREWELL;
 use crate::recording::prompt;
 use crate::shell::completion::Completer;
-use crate::shell::input::secrets::Secrecy;
+use crate::shell::input::secrets::{HistoryEntry, Secrecy};
 use crate::shell::input::words::{Word, asks_for_help, is_comment, quoted};
 use crate::shell::journal::note_convenience;
 use crate::shell::output::escape::escape_controls;
@@ -285,6 +285,10 @@ impl Tool for CloudhsmMgmtUtil {
             Lookup::Command(command) => Some(command.name.to_owned()),
             _ => None,
         }
+    }
+
+    fn history_entry(&self, words: &[Word]) -> HistoryEntry {
+        secrets::history_entry(words)
     }
 
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {

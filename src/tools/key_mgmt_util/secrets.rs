@@ -2,7 +2,7 @@
 
 use super::commands::{self, COMMANDS};
 use super::language::{AnyFlag, Argument, Command, Declaration, ValueHint};
-use crate::shell::input::secrets::Secrecy;
+use crate::shell::input::secrets::{HistoryEntry, Secrecy};
 use crate::shell::input::words::Word;
 use crate::tools::passwords::{ParsedCommand, with_malformed_words};
 use kmu_hsm::user::PASSWORD_LENGTH;
@@ -84,21 +84,56 @@ fn value_secrecy(flag: &Declaration, value: &str, lacks_password: bool) -> Secre
     Secrecy::suspect_if(may_be_password)
 }
 
+/// Decides how the history keeps a line. A well-formed `loginHSM` loses the value of its `-p`.
+pub fn history_entry(words: &[Word]) -> HistoryEntry {
+    HistoryEntry::choose(secrecy(words), |password_at| {
+        if !can_prompt_instead(commands::find(&words[0])?, &words[1..]) {
+            return None;
+        }
+        let mut entry = words.to_vec();
+        entry.remove(password_at);
+        Some(entry)
+    })
+}
+
+/// Whether `command` supports `-hpswd`, and `words` are exactly its required flags, with valid
+/// values apart from the password.
+fn can_prompt_instead(command: &Command, words: &[Word]) -> bool {
+    if command.flag(HIDDEN).is_none() {
+        return false;
+    }
+
+    let flags = command.flags.iter().map(|flag| flag.declaration());
+    let required: Vec<_> = flags.filter(|flag| !flag.optional).collect();
+    let arguments = command.walk(words);
+    for flag in &required {
+        let argument = arguments.iter().find(|argument| argument.word.as_str() == flag.name);
+        let Some(value) = argument.and_then(|argument| argument.value) else { return false };
+        if !flag.secret && !flag.valid.contains(value) {
+            return false;
+        }
+    }
+    arguments.len() == required.len()
+}
+
 /// Replaces a `-p` that has no value with `-hpswd`, which prompts for the password. Returns `None`
 /// if there is no such `-p`, or if the command doesn't support `-hpswd`.
 pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
     let command = commands::find(words.first()?)?;
     let hidden = command.flag(HIDDEN)?.declaration().name;
-    let at = (1..words.len()).find(|at| is_password_flag_without_value(command, &words, *at))?;
+
+    let password = command
+        .walk(&words[1..])
+        .into_iter()
+        .find(|argument| argument.flag.is_some_and(|flag| flag.declaration().secret))?;
+    // Without a value, `-p` ends the line or takes the next flag with it.
+    if password.value.is_some_and(|value| command.flag(value).is_none()) {
+        return None;
+    }
+
+    let at = 1 + password.at;
     words[at] = Word::new(hidden.to_owned());
     Some(words)
-}
-
-/// Whether `words[at]` is a password flag that ends the line or is followed by another flag.
-fn is_password_flag_without_value(command: &Command, words: &[Word], at: usize) -> bool {
-    let is_password_flag = command.flag(&words[at]).is_some_and(|flag| flag.declaration().secret);
-    let has_value = words.get(at + 1).is_some_and(|next| command.flag(next).is_none());
-    is_password_flag && !has_value
 }
 
 /// Whether `word` is a plausible value for `flag` rather than a misplaced password.
@@ -123,7 +158,8 @@ fn is_like_secret_flag(word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::input::secrets::{for_history, masked, mistyped_for_history};
+    use crate::shell::input::secrets::masked;
+    use crate::shell::input::words::split;
 
     /// A malformed line is dropped entirely, because any of its words could be a password.
     #[test]
@@ -159,45 +195,37 @@ mod tests {
     }
 
     #[test]
-    fn password_is_removed_from_history_line() {
-        for (line, expected) in [
-            ("loginHSM -u CU -p secret -s 'a b'", "loginHSM -u CU -p -s 'a b'"),
-            ("loginHSM -p 'two words' -s x", "loginHSM -p -s x"),
-            ("loginHSM -p -p secret -s x", "loginHSM -p"),
-            ("loginHSM -p", "loginHSM -p"),
-            ("findKey -l  x", "findKey -l  x"),
-            ("logoutHSM secret", "logoutHSM"),
-            ("listUsers -h", "listUsers -h"),
-            ("loginHSM -u CU -s x:secret", "loginHSM -u CU -s"),
-            ("loginHSM -u my_secret -s x", "loginHSM -u -s x"),
-            ("loginHSM -u PO -s x", "loginHSM -u PO -s x"),
-            ("exit", "exit"),
-            ("help  genSymKey", "help  genSymKey"),
+    fn well_formed_login_is_saved_without_its_password_and_prompts_for_it() {
+        for (line, saved, run) in [
+            ("-u CU -p secret -s 'a b'", "-u CU -p -s 'a b'", "-u CU -hpswd -s 'a b'"),
+            ("-p 'two words' -s x -u PO", "-p -s x -u PO", "-hpswd -s x -u PO"),
+            ("-u CU -s -p -p secret", "-u CU -s -p -p", "-u CU -s -p -hpswd"),
         ] {
-            assert_eq!(for_history(line, secrecy).as_deref(), Some(expected), "{line}");
+            let login = |arguments| split(&format!("loginHSM {arguments}")).unwrap();
+            assert_eq!(history_entry(&login(line)), HistoryEntry::WithoutPassword(login(saved)));
+            assert_eq!(asking_for_password(login(saved)), Some(login(run)), "{line}");
+            assert_eq!(asking_for_password(login(line)), None, "{line}");
         }
     }
 
     #[test]
-    fn mistyped_command_is_kept_in_history_without_its_password() {
-        for (line, expected) in [
-            ("genEccKeypair -i 2 -l 'a b'", Some("genEccKeypair -i 2 -l 'a b'")),
-            ("LoginHSM -u CU -s x -p secret", Some("LoginHSM -u CU -s x -p")),
-            ("findKey -l 'my key", Some("findKey -l 'my key")),
-            ("loginHSM -s x -p 'my secret", Some("loginHSM -s x -p")),
-            ("loginHSM -s 'x -p secret", Some("loginHSM -s \"'x\" -p")),
-            ("secret", None),
-            ("'secret", None),
-            ("", None),
+    fn line_without_a_possible_password_is_saved_whole() {
+        for line in [
+            "loginHSM -p",
+            "loginHSM -u PO -s x",
+            "loginHSM -u CU -s example_user -hpswd",
+            "deleteKey -k 6 -dry_run",
+            "listUsers -h",
+            "help genSymKey",
+            "exit",
         ] {
-            let kept = mistyped_for_history(line, commands::nearest_name, secrecy);
-            assert_eq!(kept.as_deref(), expected, "{line}");
+            assert_eq!(history_entry(&split(line).unwrap()), HistoryEntry::Saved, "{line}");
         }
     }
 
     #[test]
-    fn password_in_a_mistyped_command_is_not_kept_in_history() {
-        let lines = [
+    fn other_lines_with_a_possible_password_are_not_saved() {
+        for line in [
             "loginHSM -u CU -s x -psecret",
             "loginHSM -u CU -s x -pw secret",
             "loginHSM -u CU -s x -P secret",
@@ -207,17 +235,25 @@ mod tests {
             "loginHSM -u CU -s x secret",
             "loginHSM -u CU -s x -hpswd secret",
             "loginHSM -u CU -s x –p secret",
-            "loginHSM -p 'unclosed secret",
+            "loginHSM -u CU -s x -p secret -h",
+            "loginHSM -u CU -s x -p secret -hpswd",
+            "loginHSM -u CU -s x -s y -p secret",
+            "loginHSM -u cu -s x -p secret",
+            "loginHSM -u CU -p secret",
+            "loginHSM -u CU -s my_secret",
+            "loginHSM -u CU -s x:secret",
+            "loginHSM -u my_secret -s x",
+            "loginHSM -p -p secret -s x",
             "LoginHSM -u CU -s x -p secret",
+            "genPBEKey -l x -s salt -c 1 -p secret",
             "genPBEKey -l x -P secret",
+            "logoutHSM secret",
             "logoutHSM -p secret",
             "findKey -psecret",
             "help secret",
             "secret",
-        ];
-        for line in lines {
-            let kept = for_history(line, secrecy).unwrap_or_default();
-            assert!(!kept.contains("secret"), "{line}: {kept}");
+        ] {
+            assert_eq!(history_entry(&split(line).unwrap()), HistoryEntry::MemoryOnly, "{line}");
         }
     }
 }

@@ -16,7 +16,7 @@ use super::secrets;
 use crate::recording::{line, prompt};
 use crate::shell::Hint;
 use crate::shell::completion::Completer;
-use crate::shell::input::secrets::Secrecy;
+use crate::shell::input::secrets::{HistoryEntry, Secrecy};
 use crate::shell::input::words::Word;
 use crate::shell::inspect::Inspection;
 use crate::shell::journal::{self, Replaced, ValueKind};
@@ -184,6 +184,13 @@ impl Tool for KeyMgmtUtil {
             Some(_) => Some(format!("{} {}", words[0].as_str(), words[1].as_str())),
             None => Some(commands::find(words.first()?)?.name().to_owned()),
         }
+    }
+
+    fn history_entry(&self, words: &[Word]) -> HistoryEntry {
+        if self.inspection(words).is_some() {
+            return HistoryEntry::Saved;
+        }
+        secrets::history_entry(words)
     }
 
     fn asking_for_password(&self, words: Vec<Word>) -> Option<Vec<Word>> {

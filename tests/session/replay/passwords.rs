@@ -1,6 +1,7 @@
 //! No password reaches a recording, the history or a report, however its line is pasted.
 
-use kmu::shell::input::secrets::{for_history, mistyped_for_history};
+use kmu::shell::input::secrets::HistoryEntry;
+use kmu::shell::input::words;
 use kmu::tools::{cloudhsm_mgmt_util, key_mgmt_util};
 
 use super::{record, replayed};
@@ -58,17 +59,23 @@ fn no_password_reaches_a_recording() {
 }
 
 #[test]
-fn no_password_reaches_the_history() {
-    let mut kept = Vec::new();
-    for line in lines(3) {
-        let (keys, users) = (key_mgmt_util::secrets::secrecy, cloudhsm_mgmt_util::secrets::secrecy);
-        kept.extend(for_history(&line, keys));
-        kept.extend(for_history(&line, users));
-        kept.extend(mistyped_for_history(&line, key_mgmt_util::commands::nearest_name, keys));
-        kept.extend(mistyped_for_history(&line, cloudhsm_mgmt_util::commands::nearest_name, users));
+fn no_password_reaches_the_history_file() {
+    let mut saved = Vec::new();
+    for line in (10..20).flat_map(lines) {
+        let Ok(typed) = words::split(&line) else { continue };
+        for entry in [
+            key_mgmt_util::secrets::history_entry(&typed),
+            cloudhsm_mgmt_util::secrets::history_entry(&typed),
+        ] {
+            match entry {
+                HistoryEntry::Saved => saved.push(line.clone()),
+                HistoryEntry::WithoutPassword(rest) => saved.push(words::join(&rest).to_string()),
+                HistoryEntry::MemoryOnly => {}
+            }
+        }
     }
-    assert!(kept.len() > 100, "{kept:?}");
-    assert_unmarked(&kept.join("\n"));
+    assert!(saved.len() > 10, "{saved:?}");
+    assert_unmarked(&saved.join("\n"));
 }
 
 #[test]
