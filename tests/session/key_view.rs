@@ -66,11 +66,25 @@ fn small_window_shows_the_newest_keys_with_shortened_cells() {
     let pty = &mut open(&scratch, &["--login"], KEY_MGMT_UTIL);
     answer(pty, &format!("genSymKey -t 31 -s 32 -l {} -sess -nex", "鍵".repeat(20)));
     let expected = "\
-handle  key             label                              …
-8       secret AES 128  hers                               …
+handle  key             label  notes
+8       secret AES 128  hers   owned by alice
 9       secret AES 256  鍵鍵鍵鍵鍵鍵鍵鍵…鍵鍵鍵鍵鍵鍵鍵鍵  …
 … and 2 more; search with keys TEXT, or list all: $ keys";
     assert_eq!(answer(pty.resize(7, 60), "keys"), expected);
+}
+
+#[test]
+fn long_label_leaves_the_notes_of_other_keys_visible() {
+    let scratch = with_a_pair();
+    let pty = &mut open(&scratch, &["--login"], KEY_MGMT_UTIL);
+    answer(pty, "genSymKey -t 31 -s 32 -l prod/eu-west-1/payments-api/card-data-key-2026-12 -nex");
+
+    let expected = "\
+handle  key                    label     notes
+6       public EC prime256v1   tutorial
+7       private EC prime256v1  tutorial  non-extractable, shared with alice
+8       secret AES 256         prod/eu-west-1/payment…i/card-data-key-2026-12  …";
+    assert_eq!(answer(pty, "keys"), expected);
 }
 
 #[test]

@@ -19,6 +19,9 @@ const RESERVED_ROWS: usize = 4;
 /// A label that is any shorter says too little, so the `key` column is shortened instead.
 const MIN_LABEL_WIDTH: usize = 12;
 
+/// Labels are padded only as far as leaves this much room for notes. It fits `non-extractable`.
+const MIN_NOTES_WIDTH: usize = 15;
+
 /// The width of `…`, which is all that remains of a fully shortened cell.
 const MARK_WIDTH: usize = 1;
 
@@ -27,6 +30,8 @@ struct Table {
     kind: Column,
     label: Column,
     notes: Column,
+    /// The width that labels are padded to. A longer label takes the room from its own notes.
+    label_padding: usize,
 }
 
 struct Column {
@@ -75,10 +80,12 @@ fn footer(hidden: usize, tool: ToolKind, columns: usize) -> Vec<String> {
 
 /// Builds the table of `keys`, and narrows it if it is wider than `max_width`.
 fn fitted_table(keys: &[ShownKey], numbering: Numbering, max_width: usize) -> Table {
+    let label = Column::new("label", keys, |key| key.row.label.clone());
     let mut table = Table {
         number: Column::new(numbering.title(), keys, |key| numbering.full(key.row.handle)),
         kind: Column::new("key", keys, |key| kind(&key.row)),
-        label: Column::new("label", keys, |key| key.row.label.clone()),
+        label_padding: label.width,
+        label,
         notes: Column::new("notes", keys, |key| notes(key).join(", ")),
     };
     if table.width() > max_width {
@@ -103,21 +110,32 @@ impl Table {
             self.notes.cells[0].clear();
         }
 
+        let room_for_notes = self.notes.width.min(MIN_NOTES_WIDTH);
         excess -= self.notes.narrow(excess, MARK_WIDTH);
         excess -= self.label.narrow(excess, MIN_LABEL_WIDTH);
         excess -= self.kind.narrow(excess, MARK_WIDTH);
         self.label.narrow(excess, MARK_WIDTH);
+
+        // Pad to the widest label that leaves room for notes, or else to the narrowest one.
+        let limit = (self.label.width + self.notes.width).saturating_sub(room_for_notes);
+        let widths = self.label.cells[1..].iter().map(|label| text::width(label));
+        let padding = widths.clone().filter(|width| *width <= limit).max().or(widths.min());
+        let title_width = text::width(&self.label.cells[0]);
+        self.label_padding = padding.unwrap_or(0).max(title_width).min(self.label.width);
     }
 
     /// Formats a line of the table. Line 0 has the titles.
     fn line(&self, index: usize) -> String {
-        let cell = |column: &Column, cut| text::cell(&column.cells[index], column.width, cut);
+        let label = &self.label.cells[index];
+        let label_width = text::width(label).clamp(self.label_padding, self.label.width);
+        let notes_width = self.label.width + self.notes.width - label_width;
+
         let cells = [
-            cell(&self.number, Cut::End),
-            cell(&self.kind, Cut::End),
+            text::cell(&self.number.cells[index], self.number.width, Cut::End),
+            text::cell(&self.kind.cells[index], self.kind.width, Cut::End),
             // Labels often differ only in a date or a version at the end.
-            cell(&self.label, Cut::Middle),
-            cell(&self.notes, Cut::End),
+            text::cell(label, label_width, Cut::Middle),
+            text::cell(&self.notes.cells[index], notes_width, Cut::End),
         ];
         cells.join(GAP).trim_end().to_owned()
     }

@@ -95,6 +95,25 @@ proptest! {
     }
 
     #[test]
+    fn long_label_displaces_only_its_own_notes(
+        labels in prop::collection::vec("[a-z]{5,90}", 1..8),
+        columns in 60..120usize,
+    ) {
+        let mut keys = Vec::new();
+        for label in labels {
+            let row = Row { label, id: "x".repeat(30), ..AES_KEY.row.clone() };
+            keys.push(ShownKey { row, key: AES_KEY.key.clone(), is_owned: true });
+        }
+        let list = |keys| list::lines(keys, ToolKind::KeyMgmtUtil, Window { columns, rows: 24 });
+
+        // A key shows as much of its notes as it would alone, up to the 15 columns that are kept.
+        let shown = |line: &str| line.split_once("  ID").map_or(0, |(_, id)| 2 + id.width()).min(15);
+        for (index, line) in list(&keys)[1..].iter().enumerate() {
+            prop_assert_eq!(shown(line), shown(&list(&keys[index..=index])[1]), "{}", line);
+        }
+    }
+
+    #[test]
     fn long_label_keeps_both_ends_and_the_key_stays_whole(
         mut key in any_key(),
         middle in "[a-z鍵]{100}",
