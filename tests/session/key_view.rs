@@ -171,13 +171,18 @@ fn only_a_bare_word_without_an_exact_match_searches_the_labels() {
     assert!(!answer(pty, "keys tutorial").contains("2027"));
 
     let found = "\
-No exact match. These labels contain \"al-20\":
 handle  key             label          notes
 8       secret AES 128  tutorial-2027";
+    for part in ["al-20", "TUTORIAL-", "2027"] {
+        let expected = format!("No exact match. These labels contain \"{part}\":\n{found}");
+        assert_eq!(answer(pty, &format!("keys {part}")), expected);
+    }
+    // A handle takes precedence over a part of a label.
+    assert!(answer(pty, "keys 7").starts_with("handle       7\n"));
+
     for (wanted, expected) in [
-        ("al-20", found),
         ("other", "None of your keys has a label that contains \"other\"."),
-        ("2027", "None of your keys has the handle or label \"2027\"."),
+        ("2028", "None of your keys has the handle or label \"2028\"."),
         ("@tut", "None of your keys has the label \"tut\"."),
         ("attr.label=tut", "None of your keys has the label \"tut\"."),
         ("secret@tutorial", "None of your secret keys has the label \"tutorial\"."),

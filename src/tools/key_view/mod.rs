@@ -39,6 +39,7 @@ struct ShownKey {
 /// What the argument of `keys` selects, besides the keys that have exactly that label.
 #[derive(Clone, Copy)]
 enum Selector<'a> {
+    /// A handle. If no key has it, it is searched for like text.
     Number(Handle),
     /// A label as the tools' commands take it: `@LABEL`, `CLASS@LABEL` or `attr.label=LABEL`.
     Name(KeyName<'a>),
@@ -154,6 +155,16 @@ fn show_selected(
         return Ok(details::lines(&keys, numbering, window.columns));
     }
 
+    if matches!(selector, Selector::Number(_) | Selector::Text) {
+        let found = search(session, wanted)?;
+        if !found.is_empty() {
+            let heading = format!("No exact match. These labels contain \"{wanted}\":");
+            let mut lines = text::wrap(&heading, window.columns);
+            lines.extend(list::lines(&found, tool, window.without(&lines.join("\n"))));
+            return Ok(lines);
+        }
+    }
+
     let message = match selector {
         Selector::Number(_) => {
             format!("None of your keys has the {} or label \"{wanted}\".", numbering.title())
@@ -164,29 +175,18 @@ fn show_selected(
         Selector::Name(KeyName { class: None, label }) => {
             format!("None of your keys has the label \"{label}\".")
         }
-        Selector::Text => return search(session, wanted, tool, window),
+        Selector::Text => format!("None of your keys has a label that contains \"{wanted}\"."),
     };
     Ok(text::wrap(&message, window.columns))
 }
 
-/// Lists the keys whose labels contain `part`, under a line that says so.
-fn search(
-    session: &Session,
-    part: &str,
-    tool: ToolKind,
-    window: Window,
-) -> Result<Vec<String>, Status> {
+/// Reads the keys whose labels contain `part`, ignoring case.
+fn search(session: &Session, part: &str) -> Result<Vec<ShownKey>, Status> {
+    // Unlike lowercase, a letter's uppercase doesn't depend on its position in a word.
+    let part = part.to_uppercase();
     let mut keys = read_keys(session, None)?;
-    keys.retain(|key| key.row.label.contains(part));
-    if keys.is_empty() {
-        let message = format!("None of your keys has a label that contains \"{part}\".");
-        return Ok(text::wrap(&message, window.columns));
-    }
-
-    let heading = format!("No exact match. These labels contain \"{part}\":");
-    let mut lines = text::wrap(&heading, window.columns);
-    lines.extend(list::lines(&keys, tool, window.without(&lines.join("\n"))));
-    Ok(lines)
+    keys.retain(|key| key.row.label.to_uppercase().contains(&part));
+    Ok(keys)
 }
 
 /// Parses `7` or `0x7`.
