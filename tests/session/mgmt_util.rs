@@ -292,3 +292,29 @@ fn crypto_user_is_told_when_a_command_needs_an_officer() {
         assert!(!errors(lines).contains("officer"), "{lines}");
     }
 }
+
+#[test]
+fn words_after_a_password_get_a_warning_that_does_not_show_them() {
+    let scratch = Scratch::new();
+    for command in ["createUser CO carl carls_pwd", "changePswd CU alice -hpswd"] {
+        let run = |rest: &str| {
+            let answers = if command.ends_with("-hpswd") { "new_pwd1\nnew_pwd1\ny" } else { "y" };
+            let script = format!("loginHSM CO admin admin_pwd\n{command} {rest}\n{answers}\n");
+            scratch.run(&["--ephemeral", "--strict", "cloudhsm_mgmt_util"], script)
+        };
+        let expected_output = run("").succeeded();
+        assert_eq!(run("1FA").stderr(), "");
+
+        let name = command.split(' ').next().unwrap();
+        for rest in ["Hunter2xyz", "--2fa Hunter2xyz", "-2FA Hunter2xyz", "-2fa", "2FA", "1FA x"] {
+            let finished = run(rest);
+            assert_eq!(finished.succeeded(), expected_output, "{rest}");
+            let warning = finished.stderr();
+            assert!(
+                warning.starts_with(&format!("kmu: line 2: {name} ignores the word")),
+                "{rest}"
+            );
+            assert!(warning.contains("[-2fa <") && !warning.contains("Hunter2xyz"), "{warning}");
+        }
+    }
+}

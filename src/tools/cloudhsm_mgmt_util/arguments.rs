@@ -1,4 +1,4 @@
-//! Checks arguments against a command's parameters, to explain why the command failed.
+//! Checks arguments against a command's parameters, to explain a failure or warn of ignored words.
 
 use std::path::Path;
 
@@ -13,6 +13,30 @@ use kmu_hsm::Session;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 use kmu_hsm::names::{Handle, UserId};
 use kmu_hsm::user::PASSWORD_LENGTH;
+
+/// A word that older versions of the real tool took after a password. It asks for no second factor,
+/// which is the default.
+const SINGLE_FACTOR: &str = "1FA";
+
+/// Returns a warning if a command that is about to run will ignore words after its password. The
+/// warning doesn't show them, because they may be a password, or the rest of one.
+pub fn ignored_words(command: &Command, words: &[Word]) -> Option<String> {
+    if !command.takes_password() {
+        return None;
+    }
+
+    let ignored = match command.unused_words(words) {
+        [] => return None,
+        [word] if word.as_str() == SINGLE_FACTOR => return None,
+        [_] => "the word",
+        _ => "the words",
+    };
+    Some(format!(
+        "{} ignores {ignored} after the password; usage: {}",
+        command.name,
+        command.usage()
+    ))
+}
 
 /// Returns an error message for each invalid argument.
 pub fn invalid_values(command: &Command, words: &[Word], server_count: usize) -> Vec<String> {

@@ -139,7 +139,12 @@ impl CloudhsmMgmtUtil {
     ) -> LineOutcome {
         let mut warnings = arguments::invalid_values(command, words, self.servers.count());
         let outcome = match self.check(command, words) {
-            Ok(()) => self.call_handler(command, words, console),
+            Ok(()) => {
+                if let Some(warning) = arguments::ignored_words(command, words) {
+                    console.warn(&warning);
+                }
+                self.call_handler(command, words, console)
+            }
             Err(reason) => {
                 console.note_error(&reason);
                 console.print_failure(&(reason + "\n"));
