@@ -95,3 +95,17 @@ fn greeting_suggests_activating_the_cluster_in_use() {
     scratch.on_terminal(&["--state", "s"]).expect(activate).exit();
     shell(&scratch, &format!("{activate} --password officer_pwd")).succeeded();
 }
+
+#[test]
+fn attempt_to_change_a_label_leads_to_the_tool_that_can() {
+    let scratch = machine();
+    let kmu = "kmu --state s --login";
+    let script =
+        format!("printf 'genSymKey -t 31 -s 32 -l old\\nsetAttribute -o 6 -a 3\\n' | {kmu}");
+    let lead_in = "can change a label, with setAttribute HANDLE 3 LABEL; open that tool with: ";
+    let command = suggestion(&scratch, &script, lead_in);
+
+    shell(&scratch, &format!("printf 'setAttribute 6 3 new\\ny\\n' | {command}")).succeeded();
+    let found = shell(&scratch, &format!("{kmu} findKey -l new")).succeeded();
+    assert!(found.contains("Total number of keys present 1"), "{found}");
+}

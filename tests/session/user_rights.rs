@@ -105,3 +105,25 @@ fn only_crypto_users_can_run_key_commands() {
         assert!(!refused && output.contains(": 0x"), "{line}: {output}");
     }
 }
+
+#[test]
+fn crypto_user_who_sets_trusted_is_told_who_can() {
+    let scratch = Scratch::new();
+    scratch.as_user(&[], "genSymKey -t 31 -s 32 -l kek");
+    let cli = &["cloudhsm-cli", "interactive"][..];
+    let generate = "key generate-symmetric aes --label a --key-length-bytes 32";
+    for (tool, line, hint) in [
+        (&[][..], "setAttribute -o 6 -a 134", "only an admin (a crypto officer) can trust a key"),
+        (&["cloudhsm_mgmt_util"], "setAttribute 6 134 1\ny\nA", "this needs a crypto officer"),
+        (
+            cli,
+            "key set-attribute --filter attr.label=kek --name trusted --value true",
+            "only an admin can set trusted",
+        ),
+        (cli, &format!("{generate} --attributes trusted=true"), "only an admin can set trusted"),
+    ] {
+        let finished = scratch.run(&[&["--login"], tool].concat(), format!("{line}\n"));
+        assert!(finished.stderr().contains(hint), "{line}: {}", finished.stderr());
+        assert!(!finished.stdout().contains(hint), "{line}");
+    }
+}

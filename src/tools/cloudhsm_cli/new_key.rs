@@ -25,7 +25,11 @@ pub fn template(class: Class, label: &str, words: &[String]) -> Result<KeyTempla
     for word in words {
         let (name, value) = attributes::parse(word)?;
         if !is_settable(class, name) {
-            return Err(attributes::unsettable(name, value));
+            let failure = attributes::unsettable(name, value);
+            if attributes::hsm_boolean(name) == Some(Attribute::Trusted) {
+                return Err(failure.advising(attributes::TRUSTED_ADVICE));
+            }
+            return Err(failure);
         }
 
         if let Some(attribute) = attributes::hsm_boolean(name) {

@@ -56,6 +56,11 @@ impl Failure {
         Self { reason: reason.into(), advice: Some(Box::new(advice.into())), cause: None }
     }
 
+    /// Replaces the failure's advice.
+    pub fn advising(self, advice: impl Into<Hint>) -> Self {
+        Self { advice: Some(Box::new(advice.into())), ..self }
+    }
+
     pub fn caused_by(self, cause: Cause) -> Self {
         Self { cause: Some(cause), ..self }
     }

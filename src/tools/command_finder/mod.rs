@@ -116,6 +116,17 @@ impl CommandFinder {
             }
         }
 
+        self.with_command_to_open(text, tool, commands, session)
+    }
+
+    /// Adds to `text` how to open another `tool` for `commands`, if it can reach this cluster.
+    pub fn with_command_to_open(
+        &self,
+        text: String,
+        tool: ToolKind,
+        commands: &[String],
+        session: &Session,
+    ) -> Hint {
         match self.command_to_open(tool, commands, session) {
             Some(command) => {
                 Hint::with_command(format!("{text}; open that tool with"), command).with_cause(text)

@@ -6,9 +6,11 @@ use super::commands;
 use super::language::{Command, Declaration, ValueHint, read};
 use crate::shell::Hint;
 use crate::shell::input::words::Word;
+use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use kmu_cluster_setup::suggestion;
 use kmu_hsm::Session;
+use kmu_hsm::attribute::Attribute;
 use kmu_hsm::names::UserId;
 use kmu_hsm::user::LoginType;
 
@@ -89,6 +91,35 @@ impl Hints {
             );
         }
         warnings
+    }
+}
+
+/// If `words` try to set a key's label or to trust it, says how `cloudhsm_mgmt_util` does that.
+pub fn attribute_of_other_tool(
+    words: &[Word],
+    finder: &CommandFinder,
+    session: &Session,
+) -> Option<Hint> {
+    const COMMAND: &str = "setAttribute";
+
+    let (name, arguments) = words.split_first()?;
+    let command = commands::find(name).filter(|command| command.name() == COMMAND)?;
+    let (at, _) = command.values(arguments).find(|(_, flag)| flag.declaration().name == "-a")?;
+    let number = read::integer(&arguments[at]).ok()?;
+
+    match Attribute::from_number(number)? {
+        Attribute::Label => {
+            let text = format!(
+                "cloudhsm_mgmt_util can change a label, with {COMMAND} HANDLE {number} LABEL"
+            );
+            let tool = ToolKind::CloudhsmMgmtUtil;
+            Some(finder.with_command_to_open(text, tool, &[COMMAND.to_owned()], session))
+        }
+        Attribute::Trusted => Some(Hint::from(format!(
+            "only an admin (a crypto officer) can trust a key, with {COMMAND} HANDLE {number} 1 in \
+             cloudhsm_mgmt_util"
+        ))),
+        _ => None,
     }
 }
 

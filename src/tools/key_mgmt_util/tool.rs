@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use super::commands;
 use super::completion;
 use super::context::Presenter;
-use super::hints::Hints;
+use super::hints::{self, Hints};
 use super::inspect::Inspector;
 use super::language::{Declaration, ValueHint};
 use super::output::OutputFormat;
@@ -137,6 +137,11 @@ impl Tool for KeyMgmtUtil {
         let outcome = self.run_command(words, &mut printer, console);
         if printer.needs_login {
             console.advise(&self.hints.login(&mut self.session));
+        }
+        if let Some(finder) = &self.finder
+            && let Some(hint) = hints::attribute_of_other_tool(words, finder, &self.session)
+        {
+            console.advise(&hint);
         }
         self.session.wipe_traces();
 

@@ -42,6 +42,10 @@ impl SetAttribute {
         if answer.status.code == ReturnCode::ATTRIBUTE_READ_ONLY {
             return Err(attributes::unsettable(&self.name, &self.value));
         }
+        let sets_trusted = matches!(change, Change::Boolean(Attribute::Trusted, _));
+        if sets_trusted && answer.status.code == ReturnCode::INVALID_USER_TYPE {
+            return Err(Failure::from(answer.status).advising(attributes::TRUSTED_ADVICE));
+        }
         answer.into_result()?;
         done("Attribute set successfully")
     }
