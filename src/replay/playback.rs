@@ -10,6 +10,7 @@ use crate::shell::Explanation;
 use crate::shell::tool::LineOutcome;
 use crate::tools::key_mgmt_util::output::varying::reports;
 use crate::tools::passwords::TranscriptMask;
+use kmu_hsm::key::Key;
 use kmu_hsm::settings::InitialUser;
 
 pub struct Playback {
@@ -33,6 +34,8 @@ pub struct StepResult {
     pub outcome: Option<LineOutcome>,
     pub explanation: Explanation,
     pub handles: Vec<HandleArgument>,
+    /// The attributes of the key that the command wrapped.
+    pub wrapped_key: Option<Key>,
     /// The diff, with 0-based indexes into the recording's lines.
     pub hunks: Vec<Hunk>,
     /// The answers that the recording has for the command's questions, one per line.

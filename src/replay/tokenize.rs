@@ -7,8 +7,8 @@ use super::match_mode::{MatchMode, MatchModes};
 use super::shape::{self, MIN_RANDOM_LENGTH, Shape};
 use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::key_mgmt_util::output::varying::{
-    AFTER_HANDLES, BEFORE_HANDLES, KEY_LENGTH, KEY_MATERIAL, LISTS, RESULT_DATA, ROWS,
-    SESSION_HANDLE, is_bytes,
+    AFTER_HANDLES, BEFORE_HANDLES, BEFORE_WRAPPED_LENGTH, KEY_LENGTH, KEY_MATERIAL, KEY_WRAPPED,
+    LISTS, RESULT_DATA, ROWS, SESSION_HANDLE, is_bytes,
 };
 use crate::tools::key_table;
 
@@ -301,6 +301,14 @@ fn placeholder(item: Item) -> String {
 /// Returns the kind and byte range of each value in `line` that may differ between runs, such as a
 /// key handle, from left to right.
 fn varying_spans(line: &str) -> Vec<(Item, Range<usize>)> {
+    // This comes first, because the file's name in that line can look like anything.
+    if line.trim_start().starts_with(KEY_WRAPPED)
+        && let Some(at) = line.rfind(BEFORE_WRAPPED_LENGTH)
+    {
+        let start = at + BEFORE_WRAPPED_LENGTH.len();
+        return vec![(Item::Data, start..start + leading_digits(&line[start..]))];
+    }
+
     let starts_with_handle = AFTER_HANDLES.iter().any(|phrase| line.contains(phrase));
     if starts_with_handle {
         return handle_at(line, indentation(line));

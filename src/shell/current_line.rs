@@ -6,6 +6,7 @@ use std::cell::RefCell;
 use super::input::secrets::Secrecy;
 use super::input::words::Word;
 use super::outcome::LineOutcome;
+use kmu_hsm::names::Handle;
 
 #[derive(Default)]
 pub struct CurrentLine {
@@ -19,6 +20,8 @@ pub struct CurrentLine {
     /// A message about a requirement that the command missed even though it succeeded, such as
     /// "-min_srv 2 wasn't met: the key is on 1 HSM(s)".
     pub unmet: Option<String>,
+    /// The key that the command wrapped.
+    pub wrapped_key: Option<Handle>,
     /// Collected only if warnings aren't printed, as in a replay.
     pub explanation: RefCell<Explanation>,
 }

@@ -202,6 +202,11 @@ impl Shell {
         self.tool.own_keys()
     }
 
+    /// The attributes of the key that the last line wrapped, if any.
+    pub fn wrapped_key(&mut self) -> Option<Key> {
+        self.tool.key(self.console.line.wrapped_key?)
+    }
+
     /// Why the last line failed. This is empty unless warnings are off, as in a replay.
     pub fn explanation(&self) -> Explanation {
         self.console.line.explanation.borrow().clone()

@@ -15,6 +15,7 @@ use super::presentation::{Format, Presentation};
 use super::recorder::Recorder;
 use kmu_cluster_setup::run::journal::Argument;
 use kmu_hsm::key::Key;
+use kmu_hsm::names::Handle;
 
 /// Strips the prompt from a line. Returns `None` if the line doesn't start with one.
 pub type AfterPrompt = fn(&str) -> Option<&str>;
@@ -148,6 +149,11 @@ pub trait Tool {
         Vec::new()
     }
 
+    /// Like `own_keys`, for one key. It triggers no fault.
+    fn key(&mut self, _handle: Handle) -> Option<Key> {
+        None
+    }
+
     /// Sets the hook that the tool calls during long operations.
     fn report_progress(&mut self, hook: ProgressHook);
 
@@ -258,6 +264,9 @@ pub trait Console {
     /// Records that the command missed a requirement such as `-min_srv`. The real tool still
     /// reports success in this case, so only `--strict` treats it as a failure.
     fn note_unmet(&mut self, _requirement: &str) {}
+
+    /// Records which key the command wrapped. A replay needs its type to compare the length.
+    fn note_wrapped_key(&mut self, _key: Handle) {}
 
     /// Keeps Ctrl-C from terminating the process until the command ends. The command must poll
     /// [`Console::interrupted`] and clean up after itself.

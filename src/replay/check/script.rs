@@ -172,10 +172,13 @@ impl Runner<'_> {
             // A line can add a second step, the `$ cat` of the file that it wrote.
             let added: Vec<_> =
                 String::from_utf8_lossy(&text[old_length..]).lines().map(str::to_owned).collect();
+            let wrapped_key = shell.wrapped_key();
+            let has_fixed_key_length =
+                key_length::is_fixed(&added, wrapped_key.as_ref(), || shell.own_keys());
             let step_notes = StepNotes {
                 outcome: Some(outcome),
                 explanation: shell.explanation(),
-                has_fixed_key_length: key_length::is_fixed(&added, || shell.own_keys()),
+                has_fixed_key_length,
             };
             notes.resize(1 + shell.recorder()?.step_count(), step_notes);
 

@@ -27,7 +27,7 @@ impl Player {
             self.note_unrepeatable_keys(&created_handles(&result.printed));
         }
 
-        let modes = self.modes_for(step, &result.printed);
+        let modes = self.modes_for(step, result);
         result.hunks = compare_step(step, &result.printed, &modes, &mut self.roles);
         if has_differences(&result.hunks) {
             // Fail if a system problem, such as a full disk, is the real cause.
@@ -50,8 +50,9 @@ impl Player {
         }
     }
 
-    /// Adapts a step's comparison modes to the key whose attributes it printed.
-    fn modes_for(&self, step: &ReplayStep, printed: &[String]) -> MatchModes {
+    /// Adapts a step's comparison modes to the key that its output describes.
+    fn modes_for(&self, step: &ReplayStep, result: &StepResult) -> MatchModes {
+        let printed = &result.printed;
         let mut modes = step.modes.clone();
 
         // The check value of a key derived from a masked password can't match exactly.
@@ -61,7 +62,7 @@ impl Player {
         }
 
         // A long key length is compared approximately only if it may be random.
-        if key_length::is_fixed(printed, || self.keys()) {
+        if key_length::is_fixed(printed, result.wrapped_key.as_ref(), || self.keys()) {
             modes.replace(Item::Data, MatchMode::Alike, MatchMode::Exact);
         }
         modes

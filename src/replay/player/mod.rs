@@ -186,7 +186,9 @@ impl Player {
             .map(|(recorded, actual)| HandleArgument { recorded, actual })
             .collect();
         let result = StepResult::new(heading, &printed, Some(outcome));
-        Ok(StepResult { explanation: self.active.shell.explanation(), handles, answers, ..result })
+        let explanation = self.active.shell.explanation();
+        let wrapped_key = self.active.shell.wrapped_key();
+        Ok(StepResult { explanation, handles, answers, wrapped_key, ..result })
     }
 
     /// Converts a recorded command line to input for the recording's tool.

@@ -31,6 +31,7 @@ use super::terminal::typed_input::TypedInput;
 use super::tool::{Console, NoAnswer, Tool};
 use kmu_cluster_setup::run::journal::{self, Difference};
 use kmu_cluster_setup::text::Utf8;
+use kmu_hsm::names::Handle;
 use kmu_hsm::user::PASSWORD_LENGTH;
 
 const INTERRUPTED: &str = "Ctrl-C interrupted a command";
@@ -461,6 +462,10 @@ impl Console for ShellConsole {
 
     fn note_unmet(&mut self, requirement: &str) {
         self.line.unmet = Some(requirement.to_owned());
+    }
+
+    fn note_wrapped_key(&mut self, key: Handle) {
+        self.line.wrapped_key = Some(key);
     }
 }
 

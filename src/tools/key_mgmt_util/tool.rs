@@ -32,6 +32,7 @@ use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::Key;
+use kmu_hsm::names::Handle;
 
 pub struct KeyMgmtUtil {
     session: Session,
@@ -246,6 +247,10 @@ impl Tool for KeyMgmtUtil {
     fn own_keys(&self) -> Vec<Key> {
         let keys = self.session.own_keys(None).value.unwrap_or_default();
         keys.into_iter().filter_map(|stored| stored.key).collect()
+    }
+
+    fn key(&mut self, handle: Handle) -> Option<Key> {
+        self.session.begin_without_fault().describe_key(handle).value
     }
 
     fn report_progress(&mut self, hook: ProgressHook) {

@@ -9,6 +9,7 @@ mod confinement;
 mod edited;
 mod explanations;
 mod inspections;
+mod lengths;
 mod passwords;
 mod properties;
 mod recorded;

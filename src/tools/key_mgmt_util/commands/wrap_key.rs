@@ -216,6 +216,7 @@ fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, 
     let answer = context.begin().wrap_key(&request);
     let mut status = answer.status;
     if let Some(wrapped) = &answer.value {
+        context.console.note_wrapped_key(request.key);
         let outputs = outputs_for(wrapped, &key_file, iv_file.as_deref());
         if let Err((path, error)) = write_together(&outputs) {
             output_file::fail(&mut status, path, &error);

@@ -71,6 +71,13 @@ pub const LISTS: [&str; 2] =
 /// Precedes the encoded length of an imported private key, which varies from key to key.
 pub const KEY_LENGTH: &str = "BER encoded key length is ";
 
+/// Starts the line in which `wrapKey` reports its file. [`BEFORE_WRAPPED_LENGTH`] and a number end
+/// that line.
+pub const KEY_WRAPPED: &str = "Wrapped Key written to file ";
+
+/// Precedes the length of a wrapped key, which varies if the key's encoded length does.
+pub const BEFORE_WRAPPED_LENGTH: &str = " length ";
+
 /// The text that identifies the result line of a successful API call.
 pub const SUCCEEDED: &str = "returned: 0x00 ";
 
