@@ -31,7 +31,9 @@ pub struct RecordedFiles {
     pub public: PublicFiles,
     /// The files that exist in the replay directory before the first command.
     initial: BTreeSet<String>,
-    /// The input files that didn't exist when a command named them.
+    /// The files that earlier commands named as their outputs, even if they failed to write them.
+    named_outputs: BTreeSet<PathBuf>,
+    /// The input files that didn't exist when a command named them, except for `named_outputs`.
     pub missing_inputs: BTreeSet<String>,
     /// The first write that failed because of the system, such as a full disk.
     pub system_error: Option<String>,
@@ -137,6 +139,7 @@ impl RecordedFiles {
             reported: BTreeSet::new(),
             public: PublicFiles::default(),
             initial,
+            named_outputs: BTreeSet::new(),
             missing_inputs: BTreeSet::new(),
             system_error: None,
         }
@@ -220,13 +223,27 @@ impl RecordedFiles {
             }
         }
 
+        for file in &command_files {
+            if file.is_output {
+                self.named_outputs.insert(normalized(file.path()));
+            }
+        }
         self.note_written_files();
         lines
     }
 
     /// Notes that a replay will copy `path` into its directory before the first command.
     fn note_copy(&mut self, path: &Path) {
-        self.warn_unless_next_to_recording(path);
+        if path.is_file() && self.named_outputs.contains(&normalized(path)) {
+            warn(&format_args!(
+                "the recording now depends on an old copy of {}, which an earlier command didn't \
+                 write; move that file away, and record again",
+                path.display()
+            ));
+        } else {
+            self.warn_unless_next_to_recording(path);
+        }
+
         if let Some(name) = first_component(path) {
             self.initial.insert(name);
         }
@@ -281,18 +298,20 @@ impl RecordedFiles {
             warn_of_replay(&format_args!("{} is a link here, but not in a replay", path.display()));
         }
 
-        if !file.is_output && file.before.is_none() {
+        let is_missing_input = !file.is_output && file.before.is_none();
+        if is_missing_input && !self.named_outputs.contains(&normalized(path)) {
             self.missing_inputs.insert(file.name.to_string());
         }
 
-        // A replay needs nothing for a file that is missing, or that the command didn't use.
-        let current_version = version_of(path)?;
-        let command_access = file.infer_access(current_version, is_named_twice)?;
+        let Some(command_use) = file.infer_use(is_named_twice) else {
+            // A command may open its output before it fails, so a replay needs the directory.
+            let directory = path.parent()?;
+            let needs_directory = file.is_output && directory.is_dir();
+            return if needs_directory { directory_entry(directory) } else { None };
+        };
 
         // A file that an earlier command wrote counts as an output, even if this one only read it.
-        let session_access =
-            self.note_use(file, UsedFile { access: command_access, version: current_version });
-        match session_access {
+        match self.note_use(file, command_use) {
             FileUse::Read => Some(file.name.to_string()),
             FileUse::Written => directory_entry(path.parent()?),
         }
@@ -348,24 +367,26 @@ impl CommandFile {
         None
     }
 
-    /// Infers how the command used the file from its metadata `after` the command. Returns `None`
-    /// if the command didn't use it.
-    fn infer_access(&self, after: Version, is_named_twice: bool) -> Option<FileUse> {
-        let has_changed = self.before != Some(after);
+    /// Infers how the command used the file from its metadata before and after the command. Returns
+    /// `None` if the file is missing, or the command didn't use it.
+    fn infer_use(&self, is_named_twice: bool) -> Option<UsedFile> {
+        let version = version_of(self.path())?;
+        let written = UsedFile { access: FileUse::Written, version };
+        let has_changed = self.before != Some(version);
         let may_be_input = self.before.is_some() && !self.is_output;
         if !may_be_input {
-            return if has_changed { Some(FileUse::Written) } else { None };
+            return if has_changed { Some(written) } else { None };
         }
 
         // A change makes this argument an output. But if the file is named twice, as in
         // `-f data -out data`, the other argument may be the output, and this one an input.
         if has_changed && !is_named_twice {
-            return Some(FileUse::Written);
+            return Some(written);
         }
 
         // A replay doesn't need an unreadable file, because the command couldn't read it either.
         let is_readable = own::open(self.path()).is_ok();
-        if is_readable { Some(FileUse::Read) } else { None }
+        if is_readable { Some(UsedFile { access: FileUse::Read, version }) } else { None }
     }
 
     /// Warns if the file has changed between two uses in a way that would break a replay.
@@ -418,6 +439,11 @@ fn why_unusable(path: &Path) -> Option<&'static str> {
 fn first_component(path: &Path) -> Option<String> {
     let first = path.components().find(|part| *part != Component::CurDir)?;
     Some(first.as_os_str().to_string_lossy().into_owned())
+}
+
+/// Removes `.` from a relative path, so that `./a` and `a` are equal.
+fn normalized(path: &Path) -> PathBuf {
+    path.components().filter(|part| *part != Component::CurDir).collect()
 }
 
 /// Formats a directory for `# copy:`. Returns `None` for the current directory.

@@ -216,7 +216,7 @@ impl Tool for KeyMgmtUtil {
 
     fn files(&self, words: &[Word]) -> Vec<FileArgument> {
         let files = file_flags(words);
-        files.map(|(at, flag)| FileArgument { at, is_output: flag.name == "-out" }).collect()
+        files.map(|(at, flag)| FileArgument { at, is_output: flag.is_output }).collect()
     }
 
     fn journaled(&self, words: &[Word]) -> Option<Vec<Argument>> {

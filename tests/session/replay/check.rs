@@ -339,3 +339,54 @@ fn misuse_exits_with_2_before_any_command_runs() {
     let mut terminal = crate::support::pty::Pty::spawn(&mut command, None);
     assert_eq!(terminal.expect("needs piped input").wait().code(), Some(2));
 }
+
+/// Pairs of a command that writes `out` and one that reads it.
+const WRITERS_AND_READERS: [(&str, &str); 5] = [
+    ("sign -f m -k @k -m 17 -out out", "verify -f m -s out -k @k -m 17"),
+    ("sign -f m -k @k -m 17 -out ./out", "$ cmp m out"),
+    ("getCert -s 4 -f out", "$ cmp m ./out"),
+    ("getToken -n 5 -k @k -u example_user -f out", "delToken -tf out"),
+    ("wrapKey -k private@k -w 4 -m 10 -noheader -iv_file out -out w", "$ cmp m out"),
+];
+
+#[test]
+fn output_of_another_recording_is_not_an_input() {
+    for (writer, reader) in WRITERS_AND_READERS {
+        let fault = format!("{}: code 0xbc", writer.split(' ').next().unwrap());
+        let options = &["--login", "--fault", &fault];
+        let script = format!("genECCKeyPair -i 2 -l k\n{writer}\n{reader}\n");
+        let scratch = Scratch::new();
+        scratch.write("m", "message");
+        record(&scratch, options, &script);
+
+        scratch.write("out", "from a run without the fault");
+        let checked = check(&scratch, options, &script);
+        assert_eq!((checked.succeeded(), checked.stderr()), ("ok    g.txt\n".into(), "".into()));
+
+        let arguments = [&["--ephemeral", "record", "second.txt"][..], options].concat();
+        let warnings = scratch.run(&arguments, &script).stderr();
+        let name = if reader.contains("./") { "./out" } else { "out" };
+        assert!(warnings.contains(&format!("an old copy of {name},")), "{writer}: {warnings}");
+    }
+}
+
+#[test]
+fn command_that_fails_after_opening_its_output_passes_in_a_subdirectory() {
+    let officer = "loginHSM CO admin admin_pwd\ngetToken 3 admin sub/t\n";
+    for (options, script) in [
+        (&["--login"], "genECCKeyPair -i 2 -l k\ngetToken -n 5 -k 7 -u example_user -f sub/t\n"),
+        (&["cloudhsm_mgmt_util"], officer),
+    ] {
+        // Without the directory, with an empty one, and with an old output in it.
+        for prepare in ["true", "mkdir sub", "mkdir sub && echo old > sub/t"] {
+            let scratch = Scratch::new();
+            assert!(scratch.shell(prepare).status.success());
+            record(&scratch, options, script);
+            assert_eq!(scratch.read("g.txt").contains("# copy: sub/\n"), prepare != "true");
+
+            assert!(scratch.shell("rm -rf sub").status.success());
+            check(&scratch, options, script).succeeded();
+            scratch.run(&["replay", "g.txt"], "").succeeded();
+        }
+    }
+}

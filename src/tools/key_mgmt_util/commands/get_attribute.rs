@@ -28,7 +28,8 @@ static FILE: Flag<PathBuf> = Flag::required(
     "Attribute File (-out) is missing.",
     &["File to write the attribute to"],
     read::path,
-);
+)
+.output();
 
 pub static COMMAND: Command = Command {
     names: &["getAttribute"],

@@ -12,6 +12,7 @@ static FILE: Flag<PathBuf> = Flag::required(
     &["File to write the certificate to"],
     read::path,
 )
+.output()
 .plain_if_missing();
 
 const CERTIFICATES: Choices = &[

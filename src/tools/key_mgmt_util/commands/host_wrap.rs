@@ -74,6 +74,7 @@ static OUTPUT: Flag<PathBuf> = Flag::optional(
     &["File to write the result to; wrapped_key or unwrapped_key is the default"],
     read::path,
 )
+.output()
 .default("wrapped_key or unwrapped_key");
 
 static UNWRAPPED_OUTPUT: Flag<PathBuf> = Flag::optional(
@@ -82,6 +83,7 @@ static UNWRAPPED_OUTPUT: Flag<PathBuf> = Flag::optional(
     &["File to write the result to; unwrapped_key is the default"],
     read::path,
 )
+.output()
 .default("unwrapped_key");
 
 pub static WRAP_UNWRAP: Command = Command {

@@ -37,7 +37,8 @@ pub static KEY_FILE: Flag<PathBuf> = Flag::required(
     "Key File (-out) is missing.",
     &["File to write the key to"],
     read::path,
-);
+)
+.output();
 
 /// `-m` for export commands. It's repeatable, accepts any value, and has no effect.
 pub static MECHANISM: Flag<String> = Flag::optional(

@@ -12,7 +12,8 @@ static OUTPUT: Flag<PathBuf> = Flag::required(
     "Masked Object File (-out) is missing.",
     &["File to write the masked object to"],
     read::path,
-);
+)
+.output();
 
 static FILE: Flag<FileContent> = Flag::required(
     "-f",

@@ -84,7 +84,8 @@ static OUTPUT: Flag<PathBuf> = Flag::required(
     "Signature File (-out) is missing.",
     &["File to write the signature to"],
     read::path,
-);
+)
+.output();
 
 pub static SIGN: Command = Command {
     names: &["sign"],

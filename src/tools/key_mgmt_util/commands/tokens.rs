@@ -38,7 +38,8 @@ static FILE: Flag<PathBuf> = Flag::required(
     "",
     &["File to write the token to, for the users to sign"],
     read::path,
-);
+)
+.output();
 
 static RECREATE: Flag<()> = Flag::optional("-F", "flags", &[" What to do besides:"], only_flag)
     .numbers(&[4..=4])

@@ -33,7 +33,8 @@ static OUTPUT: Flag<PathBuf> = Flag::required(
     "Wrapped Key File (-out) is missing.",
     &["File to write the wrapped key to"],
     read::path,
-);
+)
+.output();
 
 pub const MECHANISMS: Choices = &[
     ("4", "AES_KEY_WRAP_PAD_PKCS5"),
@@ -109,6 +110,7 @@ static IV_OUTPUT: Flag<PathBuf> = Flag::optional(
     &["File to write the IV of AES_GCM to, when there is no header"],
     read::path,
 )
+.output()
 .default("none");
 
 pub static TAG_LENGTH: Flag<u8> = Flag::optional(

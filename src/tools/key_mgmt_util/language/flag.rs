@@ -140,6 +140,8 @@ pub struct Declaration {
     pub repeats: bool,
     /// Whether the value is a password, which must not be stored or shown.
     pub secret: bool,
+    /// Whether the value names a file that the command writes, and doesn't read.
+    pub is_output: bool,
     /// Given the file passed to this flag, returns the other files that the command will read. For
     /// example, an `approveToken` template names the token and approval files.
     pub files_in: fn(&Path) -> Vec<PathBuf>,
@@ -298,6 +300,7 @@ impl<T: FlagValue> Flag<T> {
             default: "",
             repeats: false,
             secret: false,
+            is_output: false,
             files_in: |_| Vec::new(),
             hint: T::HINT,
             classes: &ALL_CLASSES,
@@ -312,6 +315,14 @@ impl Flag<Handle> {
     /// Limits the flag to keys of these classes.
     pub const fn classes(mut self, classes: &'static [Class]) -> Self {
         self.declaration.classes = classes;
+        self
+    }
+}
+
+impl Flag<PathBuf> {
+    /// Marks the file as one that the command writes.
+    pub const fn output(mut self) -> Self {
+        self.declaration.is_output = true;
         self
     }
 }
