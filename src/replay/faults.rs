@@ -3,8 +3,9 @@
 use super::Diagnostic;
 use crate::tools::start::unused_fault_warning;
 use crate::tools::untriggered::untriggered;
-use kmu_cluster_setup::Opened;
+use kmu_hsm::Cluster;
 use kmu_hsm::clock::Milliseconds;
+use kmu_hsm::settings::Node;
 
 /// Where the faults of a replay came from.
 pub struct InjectedFaults {
@@ -28,16 +29,17 @@ pub struct UntriggeredFaults {
 }
 
 impl InjectedFaults {
-    /// Returns a warning for each fault that the cluster didn't trigger during a replay that took
-    /// `elapsed` on its clock.
-    pub fn untriggered_in(&self, opened: &Opened, elapsed: Milliseconds) -> UntriggeredFaults {
+    /// Returns a warning for each fault that `cluster` didn't trigger, and each timer of `nodes`
+    /// that didn't expire, during a replay that took `elapsed` on its clock.
+    pub fn untriggered_in(
+        &self,
+        cluster: &Cluster,
+        nodes: &[Node],
+        elapsed: Milliseconds,
+    ) -> UntriggeredFaults {
         let all_faults = [&self.faults[..], &self.shared].concat();
-        let (untriggered_indexes, cluster_file_faults) = untriggered(
-            &all_faults,
-            opened.cluster.unused_faults(),
-            &opened.settings.nodes,
-            elapsed,
-        );
+        let (untriggered_indexes, cluster_file_faults) =
+            untriggered(&all_faults, cluster.unused_faults(), nodes, elapsed);
 
         let advice = "was never triggered; correct it or remove it";
         let mut result = UntriggeredFaults::default();

@@ -56,7 +56,9 @@ fn run_once(
         steps.push(player.play(step, &directory, context)?);
     }
 
-    let faults = setup.faults.untriggered_in(&setup.opened, clock.now().saturating_sub(start_time));
+    let elapsed = clock.now().saturating_sub(start_time);
+    let nodes = &setup.opened.settings.nodes;
+    let faults = setup.faults.untriggered_in(&setup.opened.cluster, nodes, elapsed);
     let warnings = setup.warnings;
     Ok(Playback {
         steps,

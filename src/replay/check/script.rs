@@ -135,7 +135,16 @@ impl Runner<'_> {
             shared: session.faults.as_deref().and_then(faults_in).unwrap_or_default(),
             cluster_line: None,
         };
-        let faults = injected.untriggered_in(&opened, clock.now().saturating_sub(start_time));
+
+        // An outage that has begun has had its effect, so its end doesn't have to be reached.
+        let elapsed = clock.now().saturating_sub(start_time);
+        let mut nodes = opened.settings.nodes.clone();
+        for node in &mut nodes {
+            if node.down_after.is_none_or(|start| start <= elapsed) {
+                node.up_after = None;
+            }
+        }
+        let faults = injected.untriggered_in(&opened.cluster, &nodes, elapsed);
         Ok(ScriptRun { recording, plan, notes, has_commands, unlisted_inputs, stop, faults })
     }
 

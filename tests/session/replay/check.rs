@@ -390,3 +390,24 @@ fn command_that_fails_after_opening_its_output_passes_in_a_subdirectory() {
         }
     }
 }
+
+#[test]
+fn outage_satisfies_strict_once_it_has_begun() {
+    for (fault, has_begun) in [
+        ("node 1 up_after 900", true),
+        ("node 1 down up_after 900", true),
+        ("node 1 down_after 0 up_after 900", true),
+        ("node 1 down_after 900", false),
+        ("node 1 down_after 900 up_after 1000", false),
+    ] {
+        let options = &[STRICT, &["--fault", fault]].concat();
+        let scratch = recorded(options, SCRIPT);
+        if has_begun {
+            let checked = check(&scratch, options, SCRIPT);
+            assert_eq!((checked.status(), checked.stderr().as_str()), (0, ""), "{fault}");
+        } else {
+            assert!(failed(&scratch, options, SCRIPT).contains("never triggered"), "{fault}");
+        }
+        assert!(scratch.run(&["replay", "g.txt"], "").stderr().contains("never triggered"));
+    }
+}
