@@ -207,7 +207,8 @@ pub trait Console {
         self.set_failing(false);
     }
 
-    /// Prints text with key material. A recording gets the `masked` text instead.
+    /// Prints text with key material or a possible password. A recording gets the `masked` text
+    /// instead.
     fn print_secret(&mut self, text: &str, _masked: &str) {
         self.print(text);
     }

@@ -100,6 +100,21 @@ pub fn masked(line: &str, classify: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) ->
     Some(shown.collect::<Vec<_>>().join(" "))
 }
 
+/// Returns what a recording keeps of the answer to a question, which may really be a command or a
+/// password.
+///
+/// A nonzero number becomes 1, because `setAttribute` reads it as a boolean. Other text longer than
+/// one character is masked.
+pub fn recorded_answer(answer: &str) -> &str {
+    let answer = answer.trim();
+    match answer.parse::<i64>() {
+        Ok(0) => "0",
+        Ok(_) => "1",
+        Err(_) if answer.len() <= 1 && !answer.contains(char::is_control) => answer,
+        Err(_) => MASK,
+    }
+}
+
 /// Masks anything in a script line that may be a password, so that the line can be echoed. If the
 /// command is unknown, `nearest` is called to find the one that was probably meant.
 pub fn echoed(

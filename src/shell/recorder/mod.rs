@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
-use super::input::secrets::{self, MASK, Secrecy};
+use super::input::secrets::{self, Secrecy};
 use super::input::words::{self, Word};
 use super::inspect::{FileInspection, Inspection};
 use super::outcome::LineOutcome;
@@ -184,18 +184,8 @@ impl Recorder {
 
     /// Records the user's answer to a prompt, hiding anything that might be a password typed there
     /// by mistake.
-    ///
-    /// A nonzero number is recorded as 1, since `setAttribute` reads the number as a boolean. Other
-    /// text longer than one character is masked.
     pub fn answer(&mut self, text: &str) {
-        let text = text.trim();
-        let kept = match text.parse::<i64>() {
-            Ok(0) => "0",
-            Ok(_) => "1",
-            Err(_) if text.len() <= 1 && !text.contains(char::is_control) => text,
-            Err(_) => MASK,
-        };
-        self.print(&format!("{kept}\n"));
+        self.print(&format!("{}\n", secrets::recorded_answer(text)));
     }
 
     /// Notes that the current command prompts for a password.

@@ -1,10 +1,12 @@
 //! What a running command has access to: the connection, the console and files.
 
-use std::path::Path;
+use std::io;
+use std::path::{Path, PathBuf};
 
 use super::connection::Connection;
 use super::response::{CommandResult, Failure};
 use crate::files::write_file::{Readers, write_file};
+use crate::shell::input::secrets::MASK;
 use crate::shell::input::words::Word;
 use crate::shell::presentation::Persona;
 use crate::shell::tool::{Console, NoAnswer};
@@ -165,9 +167,35 @@ impl Context<'_> {
         read(path, MAX_FILE_LENGTH)
     }
 
+    /// Asks for the path of a key or token file, and reads it. An empty answer means `default`.
+    pub fn ask_for_file(
+        &mut self,
+        question: &str,
+        default: &Path,
+    ) -> Result<(PathBuf, Vec<u8>), Failure> {
+        let answer = self.console.ask(question);
+        let answer = answer.map_err(|_| Failure::new("There is no answer on standard input."))?;
+        if answer.trim().is_empty() {
+            return Ok((default.to_owned(), self.read(default)?));
+        }
+
+        let path = PathBuf::from(answer.trim());
+        match read_bytes(&path, MAX_FILE_LENGTH) {
+            Ok(content) => Ok((path, content)),
+            // In a script that doesn't answer the question, the answer is the next command.
+            Err(error) => Err(Failure::new(unreadable(&path, &error))
+                .masked_as(unreadable(Path::new(MASK), &error))),
+        }
+    }
+
     /// Reads a public key from a PEM file.
     pub fn read_public_key(&self, path: &Path) -> Result<PublicKey, Failure> {
-        key_file::read_public_key(path, &self.read(path)?).map_err(|unusable| {
+        self.parse_public_key(path, &self.read(path)?)
+    }
+
+    /// Parses the `content` of the PEM file at `path`.
+    pub fn parse_public_key(&self, path: &Path, content: &[u8]) -> Result<PublicKey, Failure> {
+        key_file::read_public_key(path, content).map_err(|unusable| {
             let hint = error_hints::unusable_key(path, &unusable);
 
             // JSON escapes a command's quotes, so repeat it in a form that can be pasted.
@@ -209,8 +237,14 @@ impl Context<'_> {
 }
 
 fn read(path: &Path, limit: u64) -> Result<Vec<u8>, Failure> {
-    match own::open(path).and_then(|file| read_whole(file, limit)) {
-        Ok(mut content) => Ok(std::mem::take(&mut *content)),
-        Err(error) => Err(Failure::new(format!("{} can't be read: {error}", path.display()))),
-    }
+    read_bytes(path, limit).map_err(|error| Failure::new(unreadable(path, &error)))
+}
+
+fn read_bytes(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
+    let mut content = read_whole(own::open(path)?, limit)?;
+    Ok(std::mem::take(&mut *content))
+}
+
+fn unreadable(path: &Path, error: &io::Error) -> String {
+    format!("{} can't be read: {error}", path.display())
 }

@@ -131,13 +131,18 @@ fn decoded(text: &str) -> Result<Vec<u8>, Failure> {
     base64::decode(text).ok_or_else(|| Failure::new("The token file has invalid Base64."))
 }
 
+/// Parses the `content` of the token file at `path`.
+pub fn parse_token<T: for<'a> Deserialize<'a>>(path: &Path, content: &[u8]) -> Result<T, Failure> {
+    let text = utf8(content);
+    serde_json::from_slice(&text).map_err(|error| {
+        let reason = typography::explain(&error, &String::from_utf8_lossy(&text));
+        Failure::new(format!("{} isn't a token: {reason}.", path.display()))
+    })
+}
+
 impl Context<'_> {
     pub fn read_token<T: for<'a> Deserialize<'a>>(&self, path: &Path) -> Result<T, Failure> {
-        let text = utf8(&self.read(path)?);
-        serde_json::from_slice(&text).map_err(|error| {
-            let reason = typography::explain(&error, &String::from_utf8_lossy(&text));
-            Failure::new(format!("{} isn't a token: {reason}.", path.display()))
-        })
+        parse_token(path, &self.read(path)?)
     }
 
     pub fn write_token(&self, path: &Path, token: &impl Serialize) -> Result<(), Failure> {

@@ -17,6 +17,8 @@ pub type CommandResult = Result<String, Failure>;
 #[derive(Debug)]
 pub struct Failure {
     reason: String,
+    /// What kmu's own messages and reports show, if `reason` may quote a password.
+    masked_reason: Option<String>,
     /// A hint printed on standard error, so that `reason` can keep the real tool's wording.
     advice: Option<Box<Hint>>,
     /// Lets `kmu run` suggest one of its options.
@@ -48,17 +50,22 @@ pub fn done(message: &str) -> CommandResult {
 
 impl Failure {
     pub fn new(reason: impl Into<String>) -> Self {
-        Self { reason: reason.into(), advice: None, cause: None }
+        Self { reason: reason.into(), masked_reason: None, advice: None, cause: None }
     }
 
     /// Creates a failure with `advice`, a hint that is printed separately on standard error.
     pub fn with_advice(reason: impl Into<String>, advice: impl Into<Hint>) -> Self {
-        Self { reason: reason.into(), advice: Some(Box::new(advice.into())), cause: None }
+        Self::new(reason).advising(advice)
     }
 
     /// Replaces the failure's advice.
     pub fn advising(self, advice: impl Into<Hint>) -> Self {
         Self { advice: Some(Box::new(advice.into())), ..self }
+    }
+
+    /// Sets the reason to show everywhere but in the response.
+    pub fn masked_as(self, masked_reason: String) -> Self {
+        Self { masked_reason: Some(masked_reason), ..self }
     }
 
     pub fn caused_by(self, cause: Cause) -> Self {
@@ -70,7 +77,7 @@ impl Failure {
         if let Some(cause) = self.cause {
             journal::note(|| Event::Cause(cause));
         }
-        console.note_error(&self.reason);
+        console.note_error(self.masked_reason.as_ref().unwrap_or(&self.reason));
 
         console.print_failure(&self.text());
         if let Some(advice) = &self.advice {
@@ -170,7 +177,7 @@ impl From<Status> for Failure {
             message(&status)
         };
         let advice = advice(&status).map(|text| Box::new(Hint::from(text)));
-        Self { reason, advice, cause: Cause::of_code(status.code) }
+        Self { advice, cause: Cause::of_code(status.code), ..Self::new(reason) }
     }
 }
 

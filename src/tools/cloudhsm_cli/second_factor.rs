@@ -1,10 +1,10 @@
 //! Multi-factor authentication. The tool writes a token for each HSM, waits while the user signs
 //! the tokens with another program, and reads the signatures back.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::context::Context;
-use super::quorum_file::{RegistrationFile, SignedMessage};
+use super::quorum_file::{RegistrationFile, SignedMessage, parse_token};
 use super::response::Failure;
 
 impl Context<'_> {
@@ -19,8 +19,8 @@ impl Context<'_> {
 
         let question =
             "Enter signed token file path (press enter if same as the unsigned token file):";
-        let signed_file = self.ask_path(question)?.unwrap_or_else(|| file.to_owned());
-        let signed = self.read_token::<RegistrationFile>(&signed_file)?.signed()?;
+        let (signed_file, content) = self.ask_for_file(question, file)?;
+        let signed = parse_token::<RegistrationFile>(&signed_file, &content)?.signed()?;
 
         // The signed file must hold the challenges that were just generated, so that signatures
         // from an earlier login can't be reused.
@@ -32,15 +32,5 @@ impl Context<'_> {
             ));
         }
         Ok(signed)
-    }
-
-    /// Asks for the path of a file. Returns `None` if the answer is empty.
-    pub fn ask_path(&mut self, question: &str) -> Result<Option<PathBuf>, Failure> {
-        let answer = self.console.ask(question);
-        let answer = answer.map_err(|_| Failure::new("There is no answer on standard input."))?;
-        match answer.trim() {
-            "" => Ok(None),
-            path => Ok(Some(PathBuf::from(path))),
-        }
     }
 }

@@ -69,8 +69,16 @@ impl Context<'_> {
 
     /// Rejects the command, printing `reason` as its error.
     pub fn reject(&mut self, reason: &str) -> LineOutcome {
-        self.console.note_error(reason);
-        self.console.print_failure(&format!("{reason}\n"));
+        self.reject_with_secret(reason, reason)
+    }
+
+    /// Like `reject`, for a `reason` that may quote a password. Only standard output shows it.
+    /// Recordings, reports and kmu's own messages get the `masked` reason.
+    pub fn reject_with_secret(&mut self, reason: &str, masked: &str) -> LineOutcome {
+        self.console.note_error(masked);
+        self.console.set_failing(true);
+        self.console.print_secret(&format!("{reason}\n"), &format!("{masked}\n"));
+        self.console.set_failing(false);
         LineOutcome::Refused
     }
 

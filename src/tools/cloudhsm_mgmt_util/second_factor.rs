@@ -1,14 +1,16 @@
 //! Two-factor authentication. The tool writes digests to a file, and the user adds signatures.
 
+use std::io;
 use std::path::Path;
 
 use base64ct::{Base64, Encoding};
 use serde_json::{Value, json};
 
 use super::context::Context;
-use super::read_file::read_file;
+use super::read_file::read_bytes;
 use super::servers::Servers;
 use crate::files::write_file::{Readers, write_file};
+use crate::shell::input::secrets::recorded_answer;
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::warn_of_replay;
 use crate::tools::base64;
@@ -34,23 +36,43 @@ pub struct SignedChallenge {
     public_key: String,
 }
 
+/// Why a signed file can't be used. It doesn't hold the file's name, which may have to be masked.
+enum FormError {
+    Unreadable(io::Error),
+    Invalid(String),
+}
+
 /// Asks the user to sign a 2FA challenge. Writes the challenge's digest to `file`, once for each
 /// listed server, then prompts for the signed file. Returns the first signature in that file
-/// without verifying it.
-pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<SignedChallenge, String> {
+/// without verifying it, or `None` after rejecting the command.
+pub fn sign(context: &mut Context<'_>, file: &Word) -> Option<SignedChallenge> {
     if context.console.recorder().is_some() {
         warn_of_replay(&"-2fa requires an external program to sign while the command runs");
     }
 
     let (message, digest) = context.servers.list[0].session.challenge();
     let form = unsigned_form(context.servers, &digest);
-    write_file(Path::new(file.as_str()), form.as_bytes(), Readers::Unrestricted)
-        .map_err(|error| format!("{} can't be written: {error}", file.as_str()))?;
+    if let Err(error) = write_file(Path::new(file.as_str()), form.as_bytes(), Readers::Unrestricted)
+    {
+        context.reject(&format!("{} can't be written: {error}", file.as_str()));
+        return None;
+    }
     context.print(&format!("Authentication data written to: \"{}\"\n", file.as_str()));
 
     let answer = context.ask(&format!("{SIGNED_FILE_PROMPT}{}", Question::SignedFile.prompt()));
-    let signed_file = if answer.trim().is_empty() { file } else { &answer };
-    read(signed_file, message).map_err(|reason| format!("{}: {reason}", signed_file.as_str()))
+    // In a script that doesn't answer this question, the answer is the next command.
+    let (signed_file, masked_name) = if answer.trim().is_empty() {
+        (file, file.as_str())
+    } else {
+        (&answer, recorded_answer(&answer))
+    };
+    match read(signed_file, message) {
+        Ok(challenge) => Some(challenge),
+        Err(error) => {
+            context.reject_with_secret(&error.describe(signed_file), &error.describe(masked_name));
+            None
+        }
+    }
 }
 
 /// Builds the JSON document in which the user fills in the signatures and the public key.
@@ -68,17 +90,28 @@ fn unsigned_form(servers: &Servers, digest: &[u8]) -> String {
 }
 
 /// Reads the public key and the first signature from a completed form.
-fn read(file: &Word, message: [u8; 32]) -> Result<SignedChallenge, String> {
-    let text = utf8(&read_file(file)?);
-    let content: Value = serde_json::from_slice(&text)
-        .map_err(|error| typography::explain(&error, &String::from_utf8_lossy(&text)))?;
+fn read(file: &Word, message: [u8; 32]) -> Result<SignedChallenge, FormError> {
+    let text = utf8(&read_bytes(file).map_err(FormError::Unreadable)?);
+    let content: Value = serde_json::from_slice(&text).map_err(|error| {
+        FormError::Invalid(typography::explain(&error, &String::from_utf8_lossy(&text)))
+    })?;
 
     let signature = content["Data"][0]["Signature"].as_str().unwrap_or_default();
     let signature = base64::decode(signature)
         .filter(|signature| !signature.is_empty())
-        .ok_or("\"Signature\" isn't valid Base64")?;
+        .ok_or_else(|| FormError::Invalid(String::from("\"Signature\" isn't valid Base64")))?;
     let public_key = content["PublicKey"].as_str().unwrap_or_default().to_owned();
     Ok(SignedChallenge { message, signature, public_key })
+}
+
+impl FormError {
+    fn describe(&self, name: &str) -> String {
+        match self {
+            // The name appears twice, and golden files hold this text.
+            Self::Unreadable(error) => format!("{name}: {name}: {error}"),
+            Self::Invalid(reason) => format!("{name}: {reason}"),
+        }
+    }
 }
 
 impl SignedChallenge {

@@ -111,3 +111,69 @@ fn login_with_tabs_is_masked_and_rejected_again_in_the_replay() {
     assert!(recording.contains("Password (-p) is missing."), "{recording}");
     assert_eq!(replayed(&scratch, recording), (0, "ok    s.txt\n".into(), "".into()));
 }
+
+/// Scripts that stop at each visible question, with the arguments of their tool.
+const QUESTIONS: [(&[&str], &str); 6] = [
+    (&["--login"], "genSymKey -t 31 -s 32 -l a -sess\nsetAttribute -o 6 -a 1"),
+    (&["cloudhsm_mgmt_util"], "loginHSM CO admin admin_pwd\nsetMValue 3 2"),
+    (&["cloudhsm_mgmt_util"], "loginHSM CO admin admin_pwd\ndeleteUser CU nobody"),
+    (&["cloudhsm_mgmt_util"], "loginHSM CO admin admin_pwd -2fa auth.json"),
+    (&["cloudhsm_mgmt_util"], "loginHSM CO admin admin_pwd\ncreateUser CO a password1 -2fa f\ny"),
+    (
+        &["cloudhsm_mgmt_util"],
+        "loginHSM CO admin admin_pwd\nchangePswd CO admin password1 -2fa f\ny",
+    ),
+];
+
+#[test]
+fn password_that_is_read_as_an_answer_appears_only_on_standard_output() {
+    for (tool, script) in QUESTIONS {
+        for answer in ["createUser CU dave 31415926", "31415926"] {
+            let scratch = Scratch::new();
+            let script = format!("{script}\n{answer}\n");
+            let run = |options: &[&str]| {
+                scratch.run(&[&["--ephemeral"], options, tool].concat(), &script)
+            };
+
+            let mut shown = run(&["--strict"]).stderr() + &run(&["record", "s.txt"]).stderr();
+            shown += &scratch.read("s.txt");
+            for format in ["text", "json"] {
+                let checked = run(&["--strict", "--output", format, "record", "--check", "s.txt"]);
+                shown += &(checked.stdout() + &checked.stderr());
+            }
+            assert!(!shown.contains("31415926"), "{script}: {shown}");
+        }
+    }
+}
+
+#[test]
+fn masked_file_name_is_printed_in_full_and_replays() {
+    for answer in ["no", "x", "12345678", " createUser CU dave Hunter2xyz"] {
+        let scratch = Scratch::new();
+        let script = format!("loginHSM CO admin admin_pwd -2fa f\n{answer}\ngetHSMInfo\n");
+        let arguments = ["--ephemeral", "record", "s.txt", "cloudhsm_mgmt_util"];
+        let printed = scratch.run(&arguments, script).succeeded();
+        assert!(printed.contains(&format!("{answer}: {answer}: No such file")), "{printed}");
+        assert!(scratch.read("s.txt").contains("on 3 nodes"));
+        scratch.run(&["replay", "s.txt"], "").succeeded();
+    }
+}
+
+#[test]
+fn command_that_cloudhsm_cli_reads_as_a_path_stays_out_of_messages_and_reports() {
+    let scratch = Scratch::new();
+    let login = "login --username admin --role admin --password admin_pwd";
+    let script = format!("{login} mfa-token-sign --token t\nuser create --password {MARK}\n");
+
+    let finished =
+        scratch.run(&["--ephemeral", "--strict", "cloudhsm-cli", "interactive"], &script);
+    assert!(finished.stdout().contains(&format!("{MARK} can't be read")));
+    assert!(finished.stderr().contains("******** can't be read"), "{}", finished.stderr());
+    assert_unmarked(&finished.stderr());
+
+    scratch.write("script", script);
+    let program = "cloudhsm-cli interactive < script > /dev/null; exit 1";
+    let report = scratch.run(&["run", "--", "sh", "-c", program], "").stderr();
+    assert!(report.contains("last failed call"), "{report}");
+    assert_unmarked(&report);
+}

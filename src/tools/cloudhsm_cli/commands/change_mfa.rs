@@ -92,8 +92,8 @@ impl TokenSignArgs {
 /// against it.
 fn ask_for_proven_key(context: &mut Context<'_>, token_file: &Path) -> Result<QuorumKey, Failure> {
     let signed = context.signed_tokens(token_file)?;
-    let path = context.ask_path("Enter public key PEM file path:")?.unwrap_or_default();
-    let key = QuorumKey::new(&context.read_public_key(&path)?)
+    let (path, pem) = context.ask_for_file("Enter public key PEM file path:", Path::new(""))?;
+    let key = QuorumKey::new(&context.parse_public_key(&path, &pem)?)
         .map_err(|_| Failure::new("A second factor needs an RSA public key of 2048 bits."))?;
 
     if !signed.iter().all(|token| key.verifies(&token.message, &token.signature)) {

@@ -70,8 +70,8 @@ fn log_in(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
 
     let challenge = match second_factor_file {
         Some(file) => match second_factor::sign(context, file) {
-            Ok(challenge) => Some(challenge),
-            Err(reason) => return context.reject(&reason),
+            Some(challenge) => Some(challenge),
+            None => return LineOutcome::Refused,
         },
         None => None,
     };

@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::commands::login::login_type;
-use crate::tools::cloudhsm_mgmt_util::second_factor;
+use crate::tools::cloudhsm_mgmt_util::second_factor::{self, SignedChallenge};
 use kmu_hsm::Credentials;
 use kmu_hsm::user::{LoginType, UserType};
 
@@ -128,7 +128,11 @@ fn ask_for_credentials(
     }
     context.print_action(action);
 
-    match new_credentials(context, &password, second_factor_file) {
+    let challenge = match second_factor_file {
+        Some(file) => Some(second_factor::sign(context, file)?),
+        None => None,
+    };
+    match new_credentials(context, &password, challenge) {
         Ok(credentials) => Some(credentials),
         Err(reason) => {
             context.reject(&reason);
@@ -137,14 +141,14 @@ fn ask_for_credentials(
     }
 }
 
-/// Builds credentials from a password. With a 2FA file, first asks the user to sign a challenge.
+/// Builds credentials from a password and, for a second factor, the key that signed `challenge`.
 fn new_credentials(
     context: &mut Context<'_>,
     password: &str,
-    second_factor_file: Option<&Word>,
+    challenge: Option<SignedChallenge>,
 ) -> Result<Credentials, String> {
-    let key = match second_factor_file {
-        Some(file) => Some(second_factor::sign(context, file)?.verified_key()?),
+    let key = match challenge {
+        Some(challenge) => Some(challenge.verified_key()?),
         None => None,
     };
 
