@@ -214,8 +214,7 @@ fn has_only_output(plan: &Plan) -> bool {
     has_output
 }
 
-const ADVICE: &str =
-    "To create a recording, run the session with kmu record FILE or kmu --echo > FILE";
+const ADVICE: &str = "To create a recording, run the session with kmu record FILE";
 
 /// Whether the text after a prompt is output rather than input. With piped input,
 /// `cloudhsm_mgmt_util` prints its output on the same line as its prompt.

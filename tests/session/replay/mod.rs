@@ -418,9 +418,10 @@ fn replay_rejects_a_transcript_that_has_output_but_no_commands() {
         let printed = scratch.run(&[&["--ephemeral"], tool].concat(), &lines).stdout();
         let (status, _, told) = replayed(&scratch, printed);
         assert_eq!(status, 2, "{told}");
-        for word in ["without its commands", "kmu record FILE", "--echo"] {
-            assert!(told.contains(word), "{told}");
-        }
+        assert!(
+            told.contains("without its commands") && told.ends_with("kmu record FILE\n"),
+            "{told}"
+        );
         let printed = scratch.run(&[&["--ephemeral", "--echo"], tool].concat(), &lines).stdout();
         assert_eq!(replayed(&scratch, printed).0, 0);
     }
