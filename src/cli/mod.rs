@@ -173,13 +173,18 @@ pub enum TopCommand {
     },
     /// Run a session and record it for replay
     ///
-    /// Type the commands at the prompt, or pipe them in. Passwords and key material are never
-    /// recorded. If the session reads any files, keep them next to the recording.
+    /// Type the commands at the prompt, or pipe them in. They run in the current directory, and
+    /// overwrite their output files, except with --check. Passwords and key material are never
+    /// recorded.
+    ///
+    /// Keep the files that the session reads. --check looks for them in the current directory, and
+    /// kmu replay looks next to the recording.
     #[command(after_help = help::wrap_to_terminal(RECORD_OPTIONS))]
     Record {
         /// The recording to write or check
         file: PathBuf,
-        /// Replace FILE if it exists, once the session has finished
+        /// Replace FILE if it exists, once the session has finished. Like any recorded session, it
+        /// overwrites its output files
         #[arg(long)]
         force: bool,
         /// Write nothing; fail unless the piped script has FILE's commands and output

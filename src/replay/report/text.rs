@@ -19,7 +19,8 @@ use crate::shell::quoting::quoted;
 const CONTEXT: usize = 3;
 
 const RECORD_AGAIN: &str = "To record the script again, use --force in place of --check.\n\
-    That discards any manual edits to the recording.\n";
+    That runs the script in this directory, and overwrites its output files.\n\
+    It also discards any manual edits to the recording.\n";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TextStyle {

@@ -17,7 +17,8 @@ const SCRIPT: &str =
     "genECCKeyPair -i 2 -l demo -nex\nexportPubKey -k @demo -out demo.pem\n$ keys\n";
 
 const RECORD_AGAIN: &str = "To record the script again, use --force in place of --check.\n\
-    That discards any manual edits to the recording.\n";
+    That runs the script in this directory, and overwrites its output files.\n\
+    It also discards any manual edits to the recording.\n";
 
 /// Commands that succeed in any order. `N` stands for a number.
 const KEY_COMMANDS: [&str; 8] = [
