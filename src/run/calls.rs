@@ -5,6 +5,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
 use super::differences::{KnownDifference, Severity};
+use crate::tools::cloudhsm_mgmt_util;
 use kmu_cluster_setup::cryptoki;
 use kmu_cluster_setup::run::journal::{
     Argument, CallResult, Cause, Difference, RequestKind, SentRequest,
@@ -14,6 +15,18 @@ use kmu_hsm::return_code::ReturnCode;
 /// The message for a program whose calls overlapped.
 pub const PARALLEL: &str = "the program made requests in parallel, so their order and numbers may \
     vary from run to run";
+
+/// The commands in which a flag other than `-out` can name an output file.
+const WRITERS: [&str; 8] = [
+    "getCert",
+    "getToken",
+    "wrapKey",
+    "key generate-file",
+    "key wrap",
+    "login",
+    "quorum token-sign generate",
+    "user change-mfa",
+];
 
 #[derive(Clone, Default)]
 pub struct Call {
@@ -146,6 +159,16 @@ impl Call {
             Argument::File(_, path) => Some(Path::new(path)),
             _ => None,
         })
+    }
+
+    /// Whether the file that follows this word of the call is certainly an input.
+    pub fn precedes_input(&self, word: &Argument) -> bool {
+        // This tool has no flags to tell its inputs from its outputs.
+        if self.client == cloudhsm_mgmt_util::NAME {
+            return false;
+        }
+        let is_output_flag = matches!(word, Argument::Text(flag) if flag == "-out");
+        !is_output_flag && !WRITERS.iter().any(|name| self.name.starts_with(name))
     }
 
     /// Whether the tool refused the command without contacting the cluster, as for a missing flag.

@@ -11,7 +11,6 @@ use crate::run::snapshot::LOCKED;
 use crate::run::testbed::Testbed;
 use crate::run::{Error, explanation, untriggered};
 use crate::shell::quoting::quoted;
-use crate::tools::cloudhsm_mgmt_util;
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::run::journal::Argument;
 
@@ -23,18 +22,6 @@ const EMPTY_INPUT: &str = "Its standard input was empty, and it had no terminal.
 
 const COPY: &str =
     "The program runs in a new directory, so add any files that it needs with --copy PATH";
-
-/// The commands in which a flag other than `-out` can name an output file.
-const WRITERS: [&str; 8] = [
-    "getCert",
-    "getToken",
-    "wrapKey",
-    "key generate-file",
-    "key wrap",
-    "login",
-    "quorum token-sign generate",
-    "user change-mfa",
-];
 
 /// Fails unless the run succeeded and made requests. `directory` is its working directory.
 pub fn check(
@@ -197,7 +184,7 @@ fn copy_advice(call: &Call, directory: &Path) -> Option<String> {
         let Ok(file) = Path::new(file).strip_prefix(directory) else { continue };
 
         // An output needs only its directory.
-        let needed = if precedes_input(call, previous) { file } else { own::directory(file) };
+        let needed = if call.precedes_input(previous) { file } else { own::directory(file) };
         if let Some(path) = needed.ancestors().find(|path| is_uncopied(path)) {
             let path = quoted(&Path::new(".").join(path).to_string_lossy());
             return Some(format!("The program runs in a new directory, so add --copy {path}"));
@@ -207,16 +194,6 @@ fn copy_advice(call: &Call, directory: &Path) -> Option<String> {
         }
     }
     general_advice
-}
-
-/// Whether the file that follows this word of the call is certainly an input.
-fn precedes_input(call: &Call, word: &Argument) -> bool {
-    // This tool has no flags to tell its inputs from its outputs.
-    if call.client == cloudhsm_mgmt_util::NAME {
-        return false;
-    }
-    let is_output_flag = matches!(word, Argument::Text(flag) if flag == "-out");
-    !is_output_flag && !WRITERS.iter().any(|name| call.name.starts_with(name))
 }
 
 fn quote(output: &[String]) -> String {
