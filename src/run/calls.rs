@@ -154,11 +154,24 @@ impl Call {
     }
 
     /// The absolute paths of the files that the command names.
-    pub fn files(&self) -> impl Iterator<Item = &Path> {
+    fn files(&self) -> impl Iterator<Item = &Path> {
         self.arguments.iter().filter_map(|argument| match argument {
             Argument::File(_, path) => Some(Path::new(path)),
             _ => None,
         })
+    }
+
+    /// Like [`Call::files`], without the files that are certainly inputs.
+    pub fn possible_outputs(&self) -> Vec<&Path> {
+        let mut files = Vec::new();
+        for pair in self.arguments.windows(2) {
+            if let [previous, Argument::File(_, path)] = pair
+                && !self.precedes_input(previous)
+            {
+                files.push(Path::new(path));
+            }
+        }
+        files
     }
 
     /// Whether the file that follows this word of the call is certainly an input.

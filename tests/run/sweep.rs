@@ -473,6 +473,8 @@ fn git_files_and_locked_directories_are_not_part_of_the_outcome() {
 fn output_of_an_earlier_run_hides_no_failure() {
     for (body, file) in [
         ("hsm getCaviumPrivKey -k 7 -out key", "key"),
+        ("hsm getCert -s 4 -f key", "key"),
+        ("hsm exportPubKey -k 6 -out key; must sign -f key -k 7 -m 17 -out signature", "key"),
         ("mkdir -p out; cd out; hsm getAttribute -o 8 -a 512 -out ../out/key", "out/key"),
         (
             "[ -e key ] || { echo > key; ln -s key link; }; hsm getCaviumPrivKey -k 7 -out link",
@@ -493,6 +495,7 @@ fn output_of_an_earlier_run_hides_no_failure() {
 fn correct_script_passes_with_the_files_of_an_earlier_run() {
     for body in [
         "(must findKey) && date >> log; must exportPubKey -k 6 -out key",
+        "(must findKey) && date >> log; must sign -f log -k 7 -m 17 -out signature",
         "for try in 1 2; do (must exportPubKey -k 6 -out key-$try) && exit; done; false",
         r#"must genSymKey -t 31 -s 16 -l new
         handle=$(echo "$out" | sed -n 's/.*Key Handle: *//p')

@@ -72,7 +72,7 @@ impl<'a> Workspace<'a> {
         let calls = self.cluster.calls(&self.directory)?;
         let rewritten = self.files.rewritten_files(&self.directory);
         let mut rewritten_outputs = BTreeSet::new();
-        for file in calls.list.iter().flat_map(Call::files) {
+        for file in calls.list.iter().flat_map(Call::possible_outputs) {
             if let Ok(place) = file.strip_prefix(&self.directory)
                 && rewritten.contains(place)
             {
