@@ -64,7 +64,8 @@ fn failure_reason(call: &Call) -> String {
 pub fn cluster_advice(calls: &Calls, before: &Snapshot) -> Option<String> {
     if !calls.ends_with_failure {
         // A search that finds nothing isn't a failed call.
-        let may_lack_keys = before.keys.is_empty() && has_only_searched(calls);
+        let found_nothing = before.keys.is_empty() && has_only_searched(calls);
+        let may_lack_keys = found_nothing || continued_after_missing_key(calls, before);
         return if may_lack_keys { Some(SETUP.to_owned()) } else { None };
     }
 
@@ -77,6 +78,14 @@ pub fn cluster_advice(calls: &Calls, before: &Snapshot) -> Option<String> {
         Cause::MissingKey => SETUP.to_owned(),
         Cause::Activated => FACTORY.to_owned(),
     })
+}
+
+/// Whether a run that began without keys missed one, and later had a successful call. That call may
+/// be a cleanup, or the program may have failed for another reason.
+pub fn continued_after_missing_key(calls: &Calls, before: &Snapshot) -> bool {
+    let missed_key =
+        calls.failures.iter().any(|call| cause(call, before) == Some(Cause::MissingKey));
+    before.keys.is_empty() && missed_key && !calls.ends_with_failure
 }
 
 fn cause(call: &Call, before: &Snapshot) -> Option<Cause> {

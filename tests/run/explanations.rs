@@ -152,6 +152,22 @@ fn failure_that_the_program_got_past_gets_no_advice() {
 }
 
 #[test]
+fn cleanup_after_a_missing_key_does_not_hide_the_advice_in_a_run_without_keys() {
+    for failure in ["hsm deleteKey -k 99", "cloudhsm-cli key delete --filter attr.label=app"] {
+        for cleanup in ["hsm deleteKey -k 6", "hsm listUsers", "cloudhsm-cli key list"] {
+            let start = format!("{CREDENTIALS}; hsm genSymKey -t 31 -s 32 -l a");
+            let scratch =
+                scratch_with(&format!("{start}; trap '{cleanup}' EXIT; {failure}; exit 3"));
+
+            let errors = kmu(&scratch, &["run", "./script"]).stderr();
+            assert_eq!(advice_in(&errors), "--setup FILE", "{cleanup}: {errors}");
+            let errors = kmu(&scratch, &["sweep", "./script"]).stderr();
+            assert_eq!(advice_in(&errors), "--setup FILE, --copy PATH", "{cleanup}: {errors}");
+        }
+    }
+}
+
+#[test]
 fn writing_a_reference_pem_is_more_than_logging_in() {
     let swept = on_script(&scratch_with(&format!("{CREDENTIALS}; {REFERENCE_PEM}")), "sweep", &[]);
     assert_eq!((swept.status(), swept.stderr().as_str()), (0, ""));

@@ -135,8 +135,12 @@ fn advice(
     options: &SweepOptions,
     testbed: &Testbed,
 ) -> Vec<String> {
-    if let Some(advice) = explanation::cluster_advice(&run.calls, &testbed.before) {
-        return vec![advice];
+    if let Some(cluster_advice) = explanation::cluster_advice(&run.calls, &testbed.before) {
+        let mut advice = vec![cluster_advice];
+        if explanation::continued_after_missing_key(&run.calls, &testbed.before) {
+            advice.extend(possible_fixes(run, options, testbed));
+        }
+        return advice;
     }
     if run.calls.ends_with_failure
         && let Some(call) = run.calls.failures.last()
