@@ -147,7 +147,7 @@ fn target_of_a_link_is_saved_too() {
 #[test]
 fn file_anywhere_in_the_project_is_saved_unless_its_directory_is_skipped() {
     const WATCHED: [&str; 3] = ["keys", "out.d", "kmu-run-tests"];
-    const SKIPPED: [&str; 5] = [".hidden", "__pycache__", "node_modules", "cache", "state"];
+    const SKIPPED: [&str; 6] = [".hidden", "__pycache__", "node_modules", "cache", "state", "env"];
     // The current directory, and the program's path from there.
     const LAYOUTS: [(&str, &str); 4] = [
         ("project", "./job"),
@@ -172,6 +172,7 @@ fn file_anywhere_in_the_project_is_saved_unless_its_directory_is_skipped() {
                 directory += &format!("/{name}");
                 match name {
                     "cache" => create(&scratch, &format!("{directory}/CACHEDIR.TAG")),
+                    "env" => create(&scratch, &format!("{directory}/pyvenv.cfg")),
                     "state" => create(&scratch, &format!("{directory}/cluster.sqlite")),
                     _ => {}
                 }

@@ -17,6 +17,9 @@ const MAX_ENTRIES: usize = 10_000;
 /// Caches that have no `CACHEDIR.TAG`.
 const CACHES: [&str; 2] = ["__pycache__", "node_modules"];
 
+/// The files that mark a directory as a cache, or as a Python virtual environment.
+const MARKERS: [&str; 2] = ["CACHEDIR.TAG", "pyvenv.cfg"];
+
 /// Everything but the directories below the `roots`, which must be canonical. The walk is breadth
 /// first, so that the limit leaves out the most distant files.
 pub fn files(roots: Vec<PathBuf>) -> Vec<PathBuf> {
@@ -65,7 +68,7 @@ fn is_skipped(directory: &Path, parent: &Path, temporary: Option<&Path>) -> bool
     name.starts_with('.')
         || CACHES.contains(&&*name)
         || device(directory) != device(parent)
-        || directory.join("CACHEDIR.TAG").exists()
+        || MARKERS.iter().any(|marker| directory.join(marker).exists())
         || Store::exists(directory)
         || temporary == Some(directory)
         || (temporary == Some(parent) && has_own_prefix)
