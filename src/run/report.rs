@@ -22,7 +22,11 @@ const REQUESTS: &str = "Requests";
 const CHANGES: &str = "Changes";
 
 const NO_REQUEST: &str = "the program made no request; if it calls the tools in /opt/cloudhsm, \
-    run sudo kmu install once";
+    run sudo \"$(command -v kmu)\" install once";
+
+/// The wording of [`NO_REQUEST`] that saved reports may still have.
+const DEPRECATED_NO_REQUEST: &str = "the program made no request; if it calls the tools in \
+    /opt/cloudhsm, run sudo kmu install once";
 
 const UNREACHABLE: &str = "a tool or library couldn't connect, because no HSM was up";
 
@@ -180,6 +184,17 @@ pub fn is_report(text: &str) -> bool {
     }
     let mut lines = text.lines().skip_while(|line| line.is_empty());
     lines.next() == Some(REQUESTS) && lines.any(|line| line == CHANGES)
+}
+
+/// Updates the deprecated wording in a saved report, so that the report still matches.
+pub fn with_current_wording(saved: &str, format: Format) -> String {
+    match format {
+        Format::Text => saved.replace(DEPRECATED_NO_REQUEST, NO_REQUEST),
+        Format::Json => {
+            let quoted = |text| Value::from(text).to_string();
+            saved.replace(&quoted(DEPRECATED_NO_REQUEST), &quoted(NO_REQUEST))
+        }
+    }
 }
 
 fn call_warnings(calls: &Calls, status: Option<Status>) -> Vec<String> {

@@ -5,7 +5,7 @@ use std::path::Path;
 use signal_hook::consts::SIGINT;
 
 use super::calls::PARALLEL;
-use super::report::Report;
+use super::report::{Report, with_current_wording};
 use super::testbed::Testbed;
 use super::{Error, RunOptions, Scenario, Status, expected, explanation, report_file, stderr};
 use crate::files::write_file::{Readers, write_file};
@@ -26,7 +26,7 @@ struct FinishedRun {
 pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<Status, Error> {
     // Check the files first, so that the program doesn't run in vain.
     let expected = match &options.expect {
-        Some(file) => expected::read(file)?,
+        Some(file) => with_current_wording(&expected::read(file)?, format),
         None => String::new(),
     };
     if let Some(file) = &options.report {

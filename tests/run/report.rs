@@ -445,3 +445,19 @@ fn json_report_stays_valid_under_github_actions() {
     assert_eq!(report["keys"]["added"][0]["label"], "key##[1]");
     assert!(!errors.contains("##["), "{errors}");
 }
+
+#[test]
+fn saved_report_with_the_old_advice_to_install_still_matches() {
+    let scratch = scratch_with("true");
+    for (format, advice) in [
+        ("text", r#"sudo "$(command -v kmu)" install"#),
+        ("json", r#"sudo \"$(command -v kmu)\" install"#),
+    ] {
+        on_script(&scratch, "run", &["--output", format, "--report", format]).succeeded();
+        let report = scratch.read(format);
+        assert!(report.contains(advice), "{report}");
+
+        scratch.write(format, report.replace(advice, "sudo kmu install"));
+        on_script(&scratch, "run", &["--output", format, "--expect", format]).succeeded();
+    }
+}
