@@ -46,6 +46,9 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
+        with:
+          # In the `sources` step, pip clones this checkout, which must therefore not be shallow.
+          fetch-depth: 0
       - run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
       - run: . .ci/rust
       - uses: Swatinem/rust-cache@v2
