@@ -14,6 +14,7 @@ pub mod error_hints;
 mod existence;
 pub mod greeting;
 pub mod key_mgmt_util;
+pub mod key_name;
 pub mod key_table;
 mod key_view;
 pub mod passwords;

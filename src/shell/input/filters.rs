@@ -1,4 +1,4 @@
-//! Keeps the quoted value of a `cloudhsm-cli` filter in one word.
+//! The quoting of `cloudhsm-cli`'s filters, which `keys` accepts too.
 
 use super::words::Word;
 
@@ -16,6 +16,19 @@ pub fn rejoin_quoted_filters(words: &[Word]) -> Vec<String> {
         }
     }
     joined
+}
+
+/// Splits `NAME=VALUE`. The value may be in quotes, as in `attr.label="my key"`.
+pub fn pair(word: &str) -> Option<(&str, &str)> {
+    let (name, value) = word.split_once('=')?;
+    for quote in ['"', '\''] {
+        if let Some(rest) = value.strip_prefix(quote)
+            && let Some(unquoted) = rest.strip_suffix(quote)
+        {
+            return Some((name, unquoted));
+        }
+    }
+    Some((name, value))
 }
 
 /// Whether `word` is a filter whose value lacks its closing quote, such as `attr.label="my`.

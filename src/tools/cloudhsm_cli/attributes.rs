@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use super::response::Failure;
 use crate::hexadecimal;
+use crate::shell::input::filters::pair;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::curve;
 use kmu_hsm::crypto::ml_dsa::ParameterSet;
@@ -123,19 +124,6 @@ impl Attributes {
     fn add(&mut self, name: &'static str, value: impl Into<Value>) {
         self.0.push((name, value.into()));
     }
-}
-
-/// Splits `NAME=VALUE`. The value may be in quotes, as in `attr.label="my key"`.
-pub fn pair(word: &str) -> Option<(&str, &str)> {
-    let (name, value) = word.split_once('=')?;
-    for quote in ['"', '\''] {
-        if let Some(rest) = value.strip_prefix(quote)
-            && let Some(unquoted) = rest.strip_suffix(quote)
-        {
-            return Some((name, unquoted));
-        }
-    }
-    Some((name, value))
 }
 
 /// Like [`pair`], but fails unless `word` has that form and names a known key attribute.

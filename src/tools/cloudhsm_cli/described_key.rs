@@ -4,7 +4,8 @@ use serde::Serialize;
 
 use super::attributes::Attributes;
 use super::context::Context;
-use super::response::{Failure, reference};
+use super::response::Failure;
+use crate::tools::key_name::reference;
 use kmu_hsm::Answer;
 use kmu_hsm::key::Key;
 use kmu_hsm::names::{Handle, UserId};

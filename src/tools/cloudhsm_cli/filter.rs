@@ -5,8 +5,10 @@ use std::ops::Range;
 
 use super::attributes::{self, Attributes};
 use super::context::Context;
-use super::response::{Failure, reference};
+use super::response::Failure;
+use crate::shell::input::filters::pair;
 use crate::shell::presentation::Persona;
+use crate::tools::key_name::reference;
 use crate::tools::key_table::Storage;
 use kmu_client::MIN_HSMS;
 use kmu_cluster_setup::run::journal::Cause;
@@ -66,7 +68,7 @@ impl Filter {
     pub fn parse(words: &[String]) -> Result<Self, Failure> {
         let mut filter = Self::default();
         for word in words {
-            let Some((name, value)) = attributes::pair(word) else {
+            let Some((name, value)) = pair(word) else {
                 return Err(not_a_filter(word));
             };
             if name == "key-reference" {

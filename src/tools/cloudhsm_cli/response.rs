@@ -5,9 +5,9 @@ use serde::Serialize;
 use crate::shell::Hint;
 use crate::shell::output::escape::escape_json;
 use crate::shell::tool::Console;
+use crate::tools::key_name::reference;
 use kmu_client::Error;
 use kmu_cluster_setup::run::journal::{self, Cause, Event};
-use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Reason, Status};
 
@@ -229,11 +229,6 @@ impl From<Error> for Failure {
             error => Self::new(error.to_string()),
         }
     }
-}
-
-/// Formats a handle as a key reference: `0x` and 16 digits.
-pub fn reference(handle: Handle) -> String {
-    format!("{:#018x}", handle.0)
 }
 
 /// Returns `cloudhsm-cli`'s error message for `reason`. `None` means that the message is built from

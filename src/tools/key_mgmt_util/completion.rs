@@ -1,11 +1,12 @@
 //! Tab completion of commands, flags and values.
 
 use super::commands::{self, BUILT_IN_COMMANDS, COMMANDS};
-use super::language::{Argument, Command, Declaration, KeyName, ValueHint};
+use super::language::{Argument, Command, Declaration, ValueHint};
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::input::words::Word;
 use crate::shell::inspect::{Inspection, PREFIX, SYNTAX};
 use crate::tools::completion_source::{CompletionSource, user_ids};
+use crate::tools::key_name::KeyName;
 use kmu_hsm::settings::Vendor;
 
 /// Completes the word that follows `words`. `known` supplies the cluster's keys and users.

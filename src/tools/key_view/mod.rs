@@ -6,12 +6,11 @@ mod details;
 mod list;
 mod text;
 
-use super::cloudhsm_cli::attributes;
-use super::cloudhsm_cli::response::reference;
 use super::command_finder::ToolKind;
 use super::error_hints;
-use super::key_mgmt_util::language::KeyName;
+use super::key_name::{KeyName, reference};
 use super::key_table::{Row, id_text};
+use crate::shell::input::filters::pair;
 use crate::shell::output::wrap::Window;
 use kmu_hsm::key::Key;
 use kmu_hsm::names::Handle;
@@ -104,7 +103,7 @@ impl Numbering {
 
 impl<'a> Selector<'a> {
     fn parse(word: &'a str) -> Self {
-        let number = match attributes::pair(word) {
+        let number = match pair(word) {
             Some(("attr.label", label)) => return Self::Name(KeyName { class: None, label }),
             Some(("key-reference", number)) => number,
             _ => word,

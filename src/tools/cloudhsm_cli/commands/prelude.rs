@@ -6,5 +6,6 @@ pub use clap::{Args, Subcommand, ValueEnum};
 pub use serde::Serialize;
 
 pub use crate::tools::cloudhsm_cli::context::Context;
-pub use crate::tools::cloudhsm_cli::response::{CommandResult, Failure, done, reference, success};
+pub use crate::tools::cloudhsm_cli::response::{CommandResult, Failure, done, success};
+pub use crate::tools::key_name::reference;
 pub use kmu_hsm::fault::Operation;

@@ -6,10 +6,9 @@ use super::{find, is_built_in_command, is_exit};
 use crate::shell::input::words::{Word, asks_for_help};
 use crate::shell::tool::{Console, LineOutcome};
 use crate::tools::key_mgmt_util::context::{Context, Presenter};
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, KeyLookup, PartitionQuery, Usage, parse,
-};
+use crate::tools::key_mgmt_util::language::{Arguments, Command, PartitionQuery, Usage, parse};
 use crate::tools::key_mgmt_util::reply::Reply;
+use crate::tools::key_name::KeyLookup;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::key::Class;
 use kmu_hsm::names::Handle;

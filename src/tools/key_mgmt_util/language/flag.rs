@@ -4,10 +4,10 @@ use std::any::Any;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
-use super::key_name::{ALL_CLASSES, KeyName};
 use super::valid::Valid;
 use super::value::{FlagValue, ValueHint};
 use crate::shell::completion::Choice;
+use crate::tools::key_name::{ALL_CLASSES, KeyName};
 use crate::tools::value_names;
 use kmu_hsm::key::Class;
 use kmu_hsm::names::Handle;

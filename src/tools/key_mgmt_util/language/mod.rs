@@ -4,7 +4,6 @@ pub mod arguments;
 mod declaration;
 mod example;
 mod flag;
-mod key_name;
 mod parse;
 pub mod read;
 mod valid;
@@ -16,7 +15,6 @@ pub use example::{AES_KEY, EC_PAIR, Example, GUARDED_PAIR, LOGIN, RSA_PAIR, TOKE
 pub use flag::{
     AnyFlag, Choices, Declaration, Flag, IfUnreadable, Message, Rejection, UnreadableFile,
 };
-pub use key_name::{ALL_CLASSES, KeyLookup, KeyName};
 pub use parse::parse;
 pub use valid::Valid;
 pub use value::{FileContent, FlagValue, ValueHint};

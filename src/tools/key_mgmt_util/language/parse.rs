@@ -5,11 +5,11 @@
 use super::arguments::{Arguments, Usage};
 use super::declaration::{Argument, Command, Words};
 use super::flag::{AnyFlag, Declaration, IfUnreadable, Message, Rejection};
-use super::key_name::KeyLookup;
 use super::read;
 use super::value::ValueHint;
 use crate::shell::completion::suggest;
 use crate::shell::input::words::{Word, asks_for_help, quoted};
+use crate::tools::key_name::KeyLookup;
 use kmu_cluster_setup::typography::is_dash;
 use kmu_hsm::names::Handle;
 use kmu_hsm::settings::Vendor;

@@ -1,7 +1,8 @@
-//! Selects a key by label instead of by handle, as in `deleteKey -k @LABEL`.
+//! The ways to name a key besides its decimal handle: a key reference, or a label, as in
+//! `deleteKey -k @LABEL`.
 //!
-//! This works for any flag that takes a handle. The command doesn't run if the label matches no key
-//! of a suitable class, or more than one.
+//! A label works for any flag that takes a handle. The command doesn't run if the label matches no
+//! key of a suitable class, or more than one.
 
 use std::fmt;
 
@@ -115,6 +116,11 @@ fn list(keys: &[(Handle, Class)]) -> String {
         0 => shown.join(", "),
         more => format!("{} and {more} more", shown.join(", ")),
     }
+}
+
+/// Formats a handle as a key reference of `cloudhsm-cli`: `0x` and 16 digits.
+pub fn reference(handle: Handle) -> String {
+    format!("{:#018x}", handle.0)
 }
 
 #[cfg(test)]
