@@ -5,10 +5,10 @@ use serde_json::json;
 
 use super::{ActionOutput, Error};
 use crate::shell::{Presentation, warn};
-use crate::tools::environment_login;
 use crate::tools::error_hints;
 use crate::tools::greeting::DocumentedPasswords;
 use crate::tools::key_table::{KeyTable, Layout};
+use crate::tools::{environment_login, key_mgmt_util};
 use kmu_cluster_setup::Options;
 use kmu_hsm::Session;
 use kmu_hsm::key::Key;
@@ -29,10 +29,16 @@ pub fn list(
     let presentation = Presentation::default();
     if login {
         let documented = DocumentedPasswords::new(&opened.settings);
-        environment_login::log_in_by_option(&mut session, &documented, presentation)
-            .map_err(Error::Refused)?;
+        environment_login::log_in_by_option(
+            &mut session,
+            key_mgmt_util::NAME,
+            &documented,
+            presentation,
+        )
+        .map_err(Error::Refused)?;
     } else {
-        environment_login::log_in(&mut session, presentation).map_err(Error::Refused)?;
+        environment_login::log_in(&mut session, key_mgmt_util::NAME, presentation)
+            .map_err(Error::Refused)?;
     }
 
     let view = store.read();

@@ -9,8 +9,8 @@ use std::path::Path;
 
 use zeroize::Zeroizing;
 
+use super::error_hints;
 use super::greeting::DocumentedPasswords;
-use super::{error_hints, key_mgmt_util};
 use crate::shell::input::words::Word;
 use crate::shell::tool::LineOutcome;
 use crate::shell::{Presentation, ask_hidden, check_password, journal};
@@ -30,13 +30,18 @@ pub struct CompletedLogin {
     pub status: Status,
 }
 
-/// Logs in as the crypto user `KMU_USER`. Returns false if the variable is not set.
-pub fn log_in(session: &mut Session, presentation: Presentation) -> Result<bool, String> {
+/// Logs in as the crypto user `KMU_USER`. Returns false if the variable is not set. A run's report
+/// lists the login under `tool`.
+pub fn log_in(
+    session: &mut Session,
+    tool: &str,
+    presentation: Presentation,
+) -> Result<bool, String> {
     let Some(name) = variable(environment::USER)? else { return Ok(false) };
     let password = password_from_environment(presentation)?
         .ok_or("KMU_USER needs KMU_PASSWORD or KMU_PASSWORD_FILE")?;
 
-    let status = send_login(session, key_mgmt_util::NAME, &name, &password);
+    let status = send_login(session, tool, &name, &password);
     if !status.code.is_success() {
         return Err(format!("login as KMU_USER {} failed: {}", *name, error_hints::text(&status)));
     }
@@ -59,11 +64,12 @@ pub fn known_credentials(documented: &DocumentedPasswords) -> Result<Option<(Wor
 /// Like [`log_in_with`], for one session of `key_mgmt_util` or `kmu cluster keys`.
 pub fn log_in_by_option(
     session: &mut Session,
+    tool: &str,
     documented: &DocumentedPasswords,
     presentation: Presentation,
 ) -> Result<CompletedLogin, String> {
     log_in_with(documented, presentation, |name, password| {
-        send_login(session, key_mgmt_util::NAME, name, password)
+        send_login(session, tool, name, password)
     })
 }
 

@@ -188,11 +188,12 @@ fn log_in(
     let presentation = start.shell.presentation;
     if start.login {
         journal::note_convenience(super::NAME, presentation, Difference::AutomaticLogin);
-        return environment_login::log_in_by_option(session, documented, presentation).map(Some);
+        return environment_login::log_in_by_option(session, super::NAME, documented, presentation)
+            .map(Some);
     }
 
     if input.is_single_without_login() {
-        let has_logged_in = environment_login::log_in(session, presentation)?;
+        let has_logged_in = environment_login::log_in(session, super::NAME, presentation)?;
         // Tell `kmu run` if the command depends on this login, which the real tool wouldn't do.
         if has_logged_in && input.needs_login() {
             journal::note_convenience(super::NAME, presentation, Difference::AutomaticLogin);
