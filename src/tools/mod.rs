@@ -1,5 +1,5 @@
-//! The three emulated tools, each in its own directory, and the code they share. The tools don't
-//! depend on each other. Each has a `run` function that opens the cluster and returns on exit.
+//! The three emulated tools, each in its own directory, and the code they share. No tool imports
+//! another. Each has a `run` function that opens the cluster and returns on exit.
 
 pub mod approval_file;
 pub mod approvals;

@@ -1,8 +1,12 @@
 //! Checks the code against the order of the layers on the architecture page.
 
+use std::collections::BTreeSet;
+
 use regex::Regex;
 
 use crate::documents::{files, read};
+
+const TOOLS: [&str; 3] = ["key_mgmt_util", "cloudhsm_mgmt_util", "cloudhsm_cli"];
 
 /// The modules or crates directly in `directory` that the page lists, from the top layer down.
 fn layers(directory: &str) -> Vec<String> {
@@ -14,11 +18,15 @@ fn layers(directory: &str) -> Vec<String> {
     layers
 }
 
+fn without_comments_and_tests(code: &str) -> String {
+    let code = code.split("#[cfg(test)]\nmod tests {").next().unwrap();
+    code.split_inclusive('\n').filter(|line| !line.trim().starts_with("//")).collect()
+}
+
 /// The top-level names that `code` uses outside comments and its tests. Its module is `depth`
 /// levels below the crate's root.
 fn imports(code: &str, depth: usize) -> Vec<String> {
-    let code = code.split("#[cfg(test)]\nmod tests {").next().unwrap();
-    let code: String = code.lines().filter(|line| !line.trim().starts_with("//")).collect();
+    let code = without_comments_and_tests(code);
     let is_name = |it: char| it.is_alphanumeric() || it == '_';
     let mut names = Vec::new();
     for path in code.replace(&"super::".repeat(depth), "crate::").split("crate::").skip(1) {
@@ -31,6 +39,19 @@ fn imports(code: &str, depth: usize) -> Vec<String> {
         );
     }
     names
+}
+
+/// The tools whose modules `code` imports or names in a path.
+fn imported_tools(code: &str) -> Vec<&'static str> {
+    let code = without_comments_and_tests(code);
+    let mut imported = Vec::new();
+    for tool in TOOLS {
+        let pattern = format!(r"(?m)^\s*(pub\S* )?use [^;]*\b{tool}\b|\b{tool}::");
+        if Regex::new(&pattern).unwrap().is_match(&code) {
+            imported.push(tool);
+        }
+    }
+    imported
 }
 
 #[test]
@@ -59,6 +80,29 @@ fn modules_import_only_lower_layers() {
             }
         }
     }
+}
+
+#[test]
+fn imported_tools_are_found_in_every_form() {
+    let code = "use super::{a,\n    key_mgmt_util as b};\nf(super::cloudhsm_cli::NAME);\n\
+        warn(\"use cloudhsm_mgmt_util\"); // and\n// cloudhsm_mgmt_util::NAME";
+    assert_eq!(imported_tools(code), ["key_mgmt_util", "cloudhsm_cli"]);
+}
+
+#[test]
+fn only_the_listed_modules_import_a_tool() {
+    let page = read("docs/dev/architecture.md");
+    let row = Regex::new(r"(?m)^\| `src/tools/([\w.]+)/?` \|").unwrap();
+    let listed: BTreeSet<_> = row.captures_iter(&page).map(|row| row[1].to_owned()).collect();
+
+    let mut importing = BTreeSet::new();
+    for file in files("src/tools/").into_iter().filter(|file| file.ends_with(".rs")) {
+        let module = file["src/tools/".len()..].split('/').next().unwrap();
+        if imported_tools(&read(&file)).iter().any(|tool| *tool != module) {
+            importing.insert(module.to_owned());
+        }
+    }
+    assert_eq!(importing, listed);
 }
 
 #[test]
