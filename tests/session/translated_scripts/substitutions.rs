@@ -14,13 +14,22 @@ const SCRIPTS: &[&str] = &[
     "login=\"loginHSM -u CU -s bob -p VALUE\"\nkey_mgmt_util singlecmd $login findKey",
     "login=(loginHSM -u CU -s bob -p VALUE)\nkey_mgmt_util singlecmd \"${login[@]}\" findKey",
     "hsm() { key_mgmt_util singlecmd loginHSM -u CU -s bob -p VALUE \"$@\"; }\nhsm findKey",
-    "key_mgmt_util <<END\nloginHSM -u CU -s bob -p VALUE\nfindKey -l VALUE\nexit\nEND",
-    "cloudhsm_mgmt_util <<END\nloginHSM CO admin VALUE\ncreateUser CU dave VALUE\ny\nquit\nEND",
-    "  NAME=VALUE key_mgmt_util <<END\nLOGIN\nfindKey\nexit\nEND",
-    r#"printf "LOGIN\nfindKey -l VALUE\nexit\n" | key_mgmt_util"#,
-    r#"printf '%s\n' "LOGIN" "findKey -l VALUE" exit | key_mgmt_util"#,
-    r#"echo -e "LOGIN\nfindKey -l VALUE\nexit" | key_mgmt_util"#,
+    HEREDOC,
+    MGMT_UTIL_HEREDOC,
+    INDENTED_HEREDOC,
+    PRINTF_FORMAT,
+    PRINTF_ARGUMENTS,
+    ECHO_ESCAPES,
 ];
+
+const HEREDOC: &str =
+    "key_mgmt_util <<END\nloginHSM -u CU -s bob -p VALUE\nfindKey -l VALUE\nexit\nEND";
+const MGMT_UTIL_HEREDOC: &str =
+    "cloudhsm_mgmt_util <<END\nloginHSM CO admin VALUE\ncreateUser CU dave VALUE\ny\nquit\nEND";
+const INDENTED_HEREDOC: &str = "  NAME=VALUE key_mgmt_util <<END\nLOGIN\nfindKey\nexit\nEND";
+const PRINTF_FORMAT: &str = r#"printf "LOGIN\nfindKey -l VALUE\nexit\n" | key_mgmt_util"#;
+const PRINTF_ARGUMENTS: &str = r#"printf '%s\n' "LOGIN" "findKey -l VALUE" exit | key_mgmt_util"#;
+const ECHO_ESCAPES: &str = r#"echo -e "LOGIN\nfindKey -l VALUE\nexit" | key_mgmt_util"#;
 
 /// Like `SCRIPTS`, but these get a TODO, because their output file's format changes.
 const REDIRECTING_SCRIPTS: &[&str] = &[
@@ -36,10 +45,28 @@ const ARGUMENTS: &[&str] = &[
     "$(git rev-parse --short $2)",
     "<(sort --key $2)",
     "| tr --delete -",
-    "+%s",
-    r"a\\tb",
+    PERCENT,
+    BACKSLASH,
     "-E -E é",
-    "'two\nlines'",
+    LINE_BREAK,
+];
+
+const PERCENT: &str = "+%s";
+const BACKSLASH: &str = r"a\\tb";
+const LINE_BREAK: &str = "'two\nlines'";
+
+/// The pairs of `SCRIPTS` and `ARGUMENTS` that get a TODO. The translator reads a
+/// tool's input by lines, and interprets the escapes of `printf` and `echo -e`.
+const UNTRANSLATED: [(&str, &str); 9] = [
+    (HEREDOC, LINE_BREAK),
+    (MGMT_UTIL_HEREDOC, LINE_BREAK),
+    (INDENTED_HEREDOC, LINE_BREAK),
+    (PRINTF_FORMAT, PERCENT),
+    (PRINTF_FORMAT, BACKSLASH),
+    (PRINTF_FORMAT, LINE_BREAK),
+    (PRINTF_ARGUMENTS, LINE_BREAK),
+    (ECHO_ESCAPES, BACKSLASH),
+    (ECHO_ESCAPES, LINE_BREAK),
 ];
 
 /// Checks each copy of the substitution in the translation, and returns whether that has no TODO.
@@ -68,7 +95,9 @@ fn substitution_passes_through_unchanged() {
     let mut rng = Rng::new(1);
     for script in SCRIPTS.iter().chain(REDIRECTING_SCRIPTS) {
         for argument in ARGUMENTS {
-            check(script, argument);
+            let needs_todo =
+                REDIRECTING_SCRIPTS.contains(script) || UNTRANSLATED.contains(&(script, argument));
+            assert_eq!(check(script, argument), !needs_todo, "{script} with {argument}");
         }
         for _ in 0..repetitions(5) {
             let arguments: Vec<_> = (0..3).map(|_| *rng.pick(ARGUMENTS)).collect();
