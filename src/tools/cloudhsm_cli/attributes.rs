@@ -126,7 +126,7 @@ impl Attributes {
     }
 }
 
-/// Like [`pair`], but fails unless `word` has that form and names a known key attribute.
+/// Splits `NAME=VALUE`. Fails unless `word` has that form and names a known key attribute.
 pub fn parse(word: &str) -> Result<(&str, &str), Failure> {
     let Some((name, value)) = pair(word) else {
         return Err(Failure::new(format!(
