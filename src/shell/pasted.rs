@@ -17,6 +17,12 @@ pub fn without_prompt(line: Word, tool: &dyn Tool, presentation: Presentation) -
     }
 }
 
+/// Whether `line` would still start with a prompt after [`without_prompt`].
+pub fn has_two_prompts(line: &str, tool: &dyn Tool) -> bool {
+    let Some(rest) = strip_pasted_prompt(line, tool) else { return false };
+    strip_pasted_prompt(rest, tool).is_some()
+}
+
 /// Returns the text after the tool's prompt, or `None` if `line` doesn't start with the prompt.
 fn strip_pasted_prompt<'l>(line: &'l str, tool: &dyn Tool) -> Option<&'l str> {
     let line = line.trim_start_matches([' ', '\t']);

@@ -235,6 +235,17 @@ fn blank_lines_answers_and_pasted_prompts_stay_out_of_the_history() {
 }
 
 #[test]
+fn line_with_two_pasted_prompts_is_recalled_with_both() {
+    for tool in [KEY_MGMT_UTIL, MGMT_UTIL, CLI] {
+        let scratch = Scratch::new();
+        let pty = &mut tool.open(&scratch, &[]);
+        let line = format!("{0}{0}exit", tool.prompt);
+        pty.send(&line).send("\r").expect("\n").prompt();
+        assert_eq!(tool.recall(pty), line);
+    }
+}
+
+#[test]
 fn recalled_deletion_with_a_stray_password_option_is_still_rejected() {
     let scratch = Scratch::new();
     let pty = &mut CLI.open(&scratch, &["--login"]);

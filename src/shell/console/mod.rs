@@ -20,7 +20,7 @@ use super::output::hint::Hint;
 use super::output::messages::{warn_of_replay, without_passwords};
 use super::output::progress::LineCounter;
 use super::output::wrap::window_width;
-use super::pasted::without_prompt;
+use super::pasted::{has_two_prompts, without_prompt};
 use super::presentation::{Echo, Input, Presentation, Verbosity};
 use super::recorder::Recorder;
 use super::signals::interrupt::Interrupts;
@@ -149,6 +149,12 @@ impl ShellConsole {
             }
             return Ok(line);
         };
+
+        if has_two_prompts(&text, tool) && !tool.is_continuing() {
+            // The tool rejects this line, but would run it if it came back with only one prompt.
+            terminal.remember_without_saving(&text);
+            return Ok(Line::Text(without_prompt(text, tool, presentation)));
+        }
 
         let mut text = without_prompt(text, tool, presentation);
         // A command that continues over several lines is handled once it is complete.
