@@ -38,12 +38,13 @@ pub enum HistoryEntry {
 }
 
 impl HistoryEntry {
-    /// Chooses the entry for a line whose words have this `secrecy`, which is `None` if the line
+    /// Chooses the entry for a line whose `words` have this `secrecy`, which is `None` if the line
     /// isn't a command.
     ///
     /// If the line has one password and no suspect word, `without_password` is called with that
     /// password's index. It returns `None` unless the command is well-formed and can prompt for it.
     pub fn choose(
+        words: &[Word],
         secrecy: Option<Vec<Secrecy>>,
         without_password: impl FnOnce(usize) -> Option<Vec<Word>>,
     ) -> Self {
@@ -56,12 +57,19 @@ impl HistoryEntry {
         }
         if let [at] = hidden[..]
             && secrecy[at] == Secrecy::Secret
-            && let Some(words) = without_password(at)
+            && !is_misplaced_flag(&words[at])
+            && let Some(entry) = without_password(at)
         {
-            return Self::WithoutPassword(words);
+            return Self::WithoutPassword(entry);
         }
         Self::MemoryOnly
     }
+}
+
+/// Whether the word in the position of a password is really a flag or a request for help.
+fn is_misplaced_flag(word: &str) -> bool {
+    let is_too_short = word.len() < *PASSWORD_LENGTH.start();
+    is_too_short && (word.starts_with('-') || words::asks_for_help(word))
 }
 
 /// Splits a line into words, falling back to splitting at whitespace if that fails. Otherwise, an

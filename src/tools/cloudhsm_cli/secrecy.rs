@@ -97,12 +97,12 @@ fn inline_option_secrecy(preceding_words: &[Word], option: &str, value: &str) ->
 /// unless it is a login with MFA.
 pub fn history_entry(words: &[Word]) -> HistoryEntry {
     let Ok(matches) = prompt_commands().try_get_matches_from(rejoin_quoted_filters(words)) else {
-        return HistoryEntry::choose(for_echo(words), |_| None);
+        return HistoryEntry::choose(words, for_echo(words), |_| None);
     };
     let login = matches.subcommand_matches("login");
     let has_mfa = login.is_some_and(|login| login.subcommand().is_some());
 
-    HistoryEntry::choose(Some(valid_command_secrecy(words)), |password_at| {
+    HistoryEntry::choose(words, Some(valid_command_secrecy(words)), |password_at| {
         if has_mfa || words[password_at - 1].as_str() != PASSWORD_OPTION {
             return None;
         }
@@ -127,7 +127,9 @@ fn valid_command_secrecy(words: &[Word]) -> Vec<Secrecy> {
         if SECRET.contains(&option) && !value.is_empty() {
             classes.push(Secrecy::Secret);
         } else {
-            classes.push(Secrecy::suspect_if(NAMES.contains(&option) && value.contains(':')));
+            // A name may be `user:password`, or lack the space before the password's option.
+            let may_hold_password = value.contains(':') || value.contains(PASSWORD_OPTION);
+            classes.push(Secrecy::suspect_if(NAMES.contains(&option) && may_hold_password));
         }
     }
 
@@ -244,6 +246,7 @@ mod tests {
             "user create --password secret secret",
             "login --username a:secret --role admin",
             "login --username=a:secret --role admin",
+            "login --role admin --username=a--password=secret",
             "login --username a --role secret",
             "key list --filter attr.label=a --password secret",
             "login --role admin --username a\t--password\tsecret",

@@ -34,7 +34,7 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
 /// Decides how the history keeps a line. In a well-formed command, `-hpswd` replaces the password,
 /// because the next word would otherwise take its place.
 pub fn history_entry(words: &[Word]) -> HistoryEntry {
-    HistoryEntry::choose(secrecy(words), |password_at| {
+    HistoryEntry::choose(words, secrecy(words), |password_at| {
         let (name, arguments) = words.split_first()?;
         let Lookup::Command(command) = find(name) else { return None };
         let user_type = &arguments[command.position(ValueKind::UserType, arguments)?];
@@ -124,7 +124,13 @@ mod tests {
             assert_eq!(history_entry(&saved), HistoryEntry::Saved, "{line}");
             assert_eq!(history_entry(&split(line).unwrap()), HistoryEntry::WithoutPassword(saved));
         }
-        for line in ["loginHSM co admin secret", "loginHSM CO admin secret -2fa"] {
+        for line in [
+            "loginHSM co admin secret",
+            "loginHSM CO admin secret -2fa",
+            "loginHSM CO admin -2fa",
+            "loginHSM CO admin ?",
+            "createUser CU bob --help",
+        ] {
             assert_eq!(history_entry(&split(line).unwrap()), HistoryEntry::MemoryOnly, "{line}");
         }
     }

@@ -86,7 +86,7 @@ fn value_secrecy(flag: &Declaration, value: &str, lacks_password: bool) -> Secre
 
 /// Decides how the history keeps a line. A well-formed `loginHSM` loses the value of its `-p`.
 pub fn history_entry(words: &[Word]) -> HistoryEntry {
-    HistoryEntry::choose(secrecy(words), |password_at| {
+    HistoryEntry::choose(words, secrecy(words), |password_at| {
         if !can_prompt_instead(commands::find(&words[0])?, &words[1..]) {
             return None;
         }
@@ -199,6 +199,7 @@ mod tests {
         for (line, saved, run) in [
             ("-u CU -p secret -s 'a b'", "-u CU -p -s 'a b'", "-u CU -hpswd -s 'a b'"),
             ("-p 'two words' -s x -u PO", "-p -s x -u PO", "-hpswd -s x -u PO"),
+            ("-u CU -s x -p -secret", "-u CU -s x -p", "-u CU -s x -hpswd"),
             ("-u CU -s -p -p secret", "-u CU -s -p -p", "-u CU -s -p -hpswd"),
         ] {
             let login = |arguments| split(&format!("loginHSM {arguments}")).unwrap();
@@ -236,6 +237,7 @@ mod tests {
             "loginHSM -u CU -s x -hpswd secret",
             "loginHSM -u CU -s x –p secret",
             "loginHSM -u CU -s x -p secret -h",
+            "loginHSM -u CU -s x -p -h",
             "loginHSM -u CU -s x -p secret -hpswd",
             "loginHSM -u CU -s x -s y -p secret",
             "loginHSM -u cu -s x -p secret",
