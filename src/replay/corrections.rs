@@ -1,5 +1,7 @@
 //! Known errors in the output of earlier kmu versions. Recordings that contain them still pass.
 
+use crate::tools::question::Question;
+
 /// Text that earlier kmu versions printed incorrectly, as (current text, old text) pairs. A
 /// recording passes with either one.
 const REPLACED: [(&str, &str); 2] = [
@@ -20,9 +22,25 @@ pub fn undo(printed: &[String], expected: &[String]) -> Vec<String> {
         if shows_added_flag && !contains(expected, ADDED_FLAG) {
             continue;
         }
-        lines.push(with_old_wording(line, expected));
+        match unmasked_error(line, expected) {
+            Some(recorded) => lines.push(recorded.to_owned()),
+            None => lines.push(with_old_wording(line, expected)),
+        }
     }
     lines
+}
+
+/// If `line` is the error about a signed file, returns the line of `expected` that differs from it
+/// only in showing the file's name, which earlier kmu versions didn't mask.
+fn unmasked_error<'e>(line: &str, expected: &'e [String]) -> Option<&'e str> {
+    let prompt = Question::SignedFile.prompt();
+    let question = expected.iter().position(|text| text.starts_with(prompt))?;
+    let masked_name = &expected[question][prompt.len()..];
+
+    let error = expected.get(question + 1)?;
+    let (name, _) = error.split_once(": ")?;
+    let masked_error = error.replace(&format!("{name}: "), &format!("{masked_name}: "));
+    if masked_error == line { Some(error) } else { None }
 }
 
 /// Puts a known error back into `line`, if `expected` contains that error.

@@ -33,3 +33,24 @@ fn recordings_still_replay_after_corrections_to_the_output() {
     let status = |file| scratch.run(&["replay", file], "").status();
     assert_eq!(["new", "old", "wrong"].map(status), [0, 0, 1]);
 }
+
+#[test]
+fn recording_that_shows_the_name_of_a_signed_file_still_passes_its_check() {
+    for (name, masked) in [("missing.json", "********"), ("auth.json", "********"), ("42", "1")] {
+        let scratch = Scratch::new();
+        let script = format!("loginHSM CO admin admin_pwd -2fa auth.json\n{name}\n");
+        scratch.run(&["--ephemeral", "record", "new", "cloudhsm_mgmt_util"], &script).succeeded();
+
+        let new = scratch.read("new");
+        let error = new.lines().find(|line| line.starts_with(&format!("{masked}: "))).unwrap();
+        let old_error = error.replace(&format!("{masked}: "), &format!("{name}: "));
+        scratch.write("old", new.replace(error, &old_error));
+        scratch.write("wrong", new.replace(error, &format!("{name}: another reason")));
+
+        let status = |file| {
+            let check = ["--ephemeral", "record", "--check", file, "cloudhsm_mgmt_util"];
+            scratch.run(&check, &script).status()
+        };
+        assert_eq!(["new", "old", "wrong"].map(status), [0, 0, 1], "{name}");
+    }
+}

@@ -107,7 +107,7 @@ fn read(file: &Word, message: [u8; 32]) -> Result<SignedChallenge, FormError> {
 impl FormError {
     fn describe(&self, name: &str) -> String {
         match self {
-            // The name appears twice, and golden files hold this text.
+            // Recordings expect the name twice.
             Self::Unreadable(error) => format!("{name}: {name}: {error}"),
             Self::Invalid(reason) => format!("{name}: {reason}"),
         }
