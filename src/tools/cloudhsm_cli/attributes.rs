@@ -39,9 +39,9 @@ const OTHERS: [&str; 12] = [
     "modulus", "modulus-size-bits", "ec-point", "curve", "mldsa-algorithm",
 ];
 
-/// The hint for a crypto user who tries to set `trusted`.
-pub const TRUSTED_ADVICE: &str = "only an admin can set trusted; log in as one, and use key \
-    set-attribute on an existing key";
+/// The hint for a failed attempt to set `trusted`.
+pub const TRUSTED_ADVICE: &str =
+    "only an admin can set trusted, with key set-attribute on an existing key";
 
 /// The real tool's error for an attribute that can't be set to `value`.
 pub fn unsettable(name: &str, value: &str) -> Failure {
