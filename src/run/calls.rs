@@ -161,7 +161,7 @@ impl Call {
         })
     }
 
-    /// Like [`Call::files`], without the files that are certainly inputs.
+    /// The files that the call names, except those that are certainly inputs.
     pub fn possible_outputs(&self) -> Vec<&Path> {
         let mut files = Vec::new();
         for pair in self.arguments.windows(2) {
