@@ -15,6 +15,7 @@ const ADDED_FLAG: &str = "-wrap_with_trusted";
 /// Rewrites `printed` to the output of earlier kmu versions wherever `expected` contains one of
 /// their known errors, so that old recordings still match.
 pub fn undo(printed: &[String], expected: &[String]) -> Vec<String> {
+    let file_error = signed_file_error(expected);
     let mut lines = Vec::new();
     for line in printed {
         // Drop the help line of a flag that the recording doesn't know yet.
@@ -22,17 +23,17 @@ pub fn undo(printed: &[String], expected: &[String]) -> Vec<String> {
         if shows_added_flag && !contains(expected, ADDED_FLAG) {
             continue;
         }
-        match unmasked_error(line, expected) {
-            Some(recorded) => lines.push(recorded.to_owned()),
-            None => lines.push(with_old_wording(line, expected)),
+        match &file_error {
+            Some((recorded, masked)) if line == masked => lines.push((*recorded).to_owned()),
+            _ => lines.push(with_old_wording(line, expected)),
         }
     }
     lines
 }
 
-/// If `line` is the error about a signed file, returns the line of `expected` that differs from it
-/// only in showing the file's name, which earlier kmu versions didn't mask.
-fn unmasked_error<'e>(line: &str, expected: &'e [String]) -> Option<&'e str> {
+/// Returns the error that follows `Enter filename:` in `expected`, both as it was recorded and with
+/// the file name masked. Earlier kmu versions didn't mask the name.
+fn signed_file_error(expected: &[String]) -> Option<(&str, String)> {
     let prompt = Question::SignedFile.prompt();
     let question = expected.iter().position(|text| text.starts_with(prompt))?;
     let masked_name = &expected[question][prompt.len()..];
@@ -40,7 +41,7 @@ fn unmasked_error<'e>(line: &str, expected: &'e [String]) -> Option<&'e str> {
     let error = expected.get(question + 1)?;
     let (name, _) = error.split_once(": ")?;
     let masked_error = error.replace(&format!("{name}: "), &format!("{masked_name}: "));
-    if masked_error == line { Some(error) } else { None }
+    Some((error, masked_error))
 }
 
 /// Puts a known error back into `line`, if `expected` contains that error.
