@@ -127,7 +127,7 @@ fn valid_command_secrecy(words: &[Word]) -> Vec<Secrecy> {
         if SECRET.contains(&option) && !value.is_empty() {
             classes.push(Secrecy::Secret);
         } else {
-            // A name may be `user:password`, or lack the space before the password's option.
+            // The name may be `user:password`, or run into `--password` if a space is missing.
             let may_hold_password = value.contains(':') || value.contains(PASSWORD_OPTION);
             classes.push(Secrecy::suspect_if(NAMES.contains(&option) && may_hold_password));
         }
