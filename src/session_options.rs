@@ -7,6 +7,7 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
 use crate::shell::warn;
 use crate::tools::find_command;
+use crate::tools::key_mgmt_util::commands::nearest_name;
 use crate::tools::key_mgmt_util::output::Indent;
 use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Profile, Word, environment, fault_words};
 use kmu_hsm::settings::{Firmware, Node, Settings};
@@ -123,4 +124,16 @@ fn name_in<T: PartialEq>(words: &[Word<T>], value: T) -> Option<&'static str> {
 pub fn is_fault(line: &str) -> bool {
     let nodes = (0..=u8::MAX).map(Node::new).collect();
     fault_words::apply(line, &mut Settings { nodes, ..Settings::default() }, find_command).is_ok()
+}
+
+/// Returns an error if the target of a `--fault` is a misspelled command.
+pub(crate) fn misspelled_command(fault: &str) -> Option<String> {
+    let (target, _) = fault.split_once(':')?;
+    let is_valid_target = is_fault(&format!("{target}: down"));
+    if is_valid_target {
+        return None;
+    }
+
+    let command = find_command(nearest_name(target.trim())?)?;
+    Some(format!("--fault: unknown command {target:?}; did you mean {command}?"))
 }

@@ -6,7 +6,7 @@ use clap::CommandFactory;
 
 use super::mode::{MODES, RunMode};
 use super::{Cli, ClusterAction, TopCommand};
-use crate::session_options::is_fault;
+use crate::session_options::{is_fault, misspelled_command};
 use crate::shell::completion::suggest::nearest;
 use crate::shell::presentation::Persona;
 use crate::tools::key_mgmt_util::commands::nearest_name;
@@ -144,16 +144,4 @@ fn nearest_first_argument<'c>(word: &str, kmu: &'c clap::Command) -> Option<&'c 
 
     // Leave out `exit` and `help`, which `nearest_name` also suggests.
     nearest_name(word).filter(|name| find_command(name).is_some())
-}
-
-/// Returns an error if the target of a `--fault` is a misspelled command.
-fn misspelled_command(fault: &str) -> Option<String> {
-    let (target, _) = fault.split_once(':')?;
-    let is_valid_target = is_fault(&format!("{target}: down"));
-    if is_valid_target {
-        return None;
-    }
-
-    let command = find_command(nearest_name(target.trim())?)?;
-    Some(format!("--fault: unknown command {target:?}; did you mean {command}?"))
 }
