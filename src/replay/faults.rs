@@ -29,6 +29,22 @@ pub struct UntriggeredFaults {
 }
 
 impl InjectedFaults {
+    /// Like [`Self::untriggered_in`], but an outage that has begun doesn't have to end.
+    pub fn never_begun_in(
+        &self,
+        cluster: &Cluster,
+        nodes: &[Node],
+        elapsed: Milliseconds,
+    ) -> UntriggeredFaults {
+        let mut nodes = nodes.to_vec();
+        for node in &mut nodes {
+            if node.down_after.is_none_or(|start| start <= elapsed) {
+                node.up_after = None;
+            }
+        }
+        self.untriggered_in(cluster, &nodes, elapsed)
+    }
+
     /// Returns a warning for each fault that `cluster` didn't trigger, and each timer of `nodes`
     /// that didn't expire, during a replay that took `elapsed` on its clock.
     pub fn untriggered_in(

@@ -1,7 +1,7 @@
 //! Converts a recorded `cloudhsm_mgmt_util` command into input for this run: maps its handles,
 //! restores masked passwords, extracts the answers to its prompts, and checks its paths.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::error::{EscapingPath, InputError};
 use super::input::{CommandInput, RecordedLogin, WRONG_PASSWORD, check_path, handle, word};
@@ -126,15 +126,12 @@ fn prompt_responses(step: &ReplayStep, password: &Word) -> Vec<Word> {
 pub fn check_paths(words: &[Word], answers: &str) -> Result<(), EscapingPath> {
     let Some((command, arguments)) = parse(words) else { return Ok(()) };
     for (at, parameter) in command.values(arguments) {
-        if !parameter.kind.is_file() {
-            continue;
+        if parameter.kind.is_file() {
+            check_path(&arguments[at])?;
         }
-        check_path(&arguments[at])?;
-        if parameter.kind == ValueKind::ApprovalFile {
-            for file in approvals::files_in(Path::new(arguments[at].as_str())) {
-                check_path(&file.to_string_lossy())?;
-            }
-        }
+    }
+    for file in approval_files(words) {
+        check_path(&file.to_string_lossy())?;
     }
 
     // The answer to this question is a path too.
@@ -142,6 +139,15 @@ pub fn check_paths(words: &[Word], answers: &str) -> Result<(), EscapingPath> {
         answers.lines().try_for_each(check_path)?;
     }
     Ok(())
+}
+
+/// Lists the files that a command's approval template refers to.
+pub fn approval_files(words: &[Word]) -> Vec<PathBuf> {
+    let Some((command, arguments)) = parse(words) else { return Vec::new() };
+    match command.position(ValueKind::ApprovalFile, arguments) {
+        Some(at) => approvals::files_in(Path::new(arguments[at].as_str())),
+        None => Vec::new(),
+    }
 }
 
 /// Returns a command's key handle argument as a list of zero or one handles, like `input::handles`

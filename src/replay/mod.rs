@@ -27,6 +27,7 @@ mod report;
 mod roles;
 mod run;
 mod scratch_dir;
+mod script_runner;
 mod settings;
 mod setup;
 mod shape;
@@ -41,13 +42,14 @@ use std::time::Instant;
 
 use crate::recording::{self, Recording};
 use crate::session_options::SessionOptions;
-pub use check::{ScriptTool, check};
+pub use check::check;
 use context::ReplayContext;
 use discovery::Action;
 pub use header::{ClusterAge, header};
 pub use report::ReportStyle;
 pub use report::text::diff_texts;
 use report::{ReplayReport, ReplayStatus, Reporter};
+pub use script_runner::ScriptTool;
 
 /// The options of a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args)]
@@ -85,13 +87,29 @@ pub struct ReplayOptions {
     #[arg(skip)]
     pub strict: bool,
 
-    /// Whether a script supplies the commands (`record --check`).
     #[arg(skip)]
-    pub checks_script: bool,
+    pub subcommand: Subcommand,
 
     /// The format of the results.
     #[arg(skip)]
     pub style: ReportStyle,
+}
+
+/// The command whose results are reported. It decides the wording of totals and advice.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Subcommand {
+    #[default]
+    Replay,
+    Check,
+}
+
+impl Subcommand {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Replay => "kmu replay",
+            Self::Check => "kmu record --check",
+        }
+    }
 }
 
 impl ReplayOptions {
@@ -99,7 +117,7 @@ impl ReplayOptions {
     /// Call this before anything that can fail.
     pub fn reserve_report(&self) -> Result<(), ReplayError> {
         match &self.junit {
-            Some(file) => report::junit_file::reserve(file),
+            Some(file) => report::junit_file::reserve(file, self.subcommand),
             None => Ok(()),
         }
     }

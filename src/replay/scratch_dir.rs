@@ -77,11 +77,16 @@ impl ScratchDir {
     /// Copies one file of a `# copy:` line, or creates a directory if `name` ends with `/`.
     fn copy(&self, name: &str, context: &ReplayContext<'_>) -> Result<(), FileError> {
         check_path(name)?;
-        let io_error = |cause| FileError::Io { name: name.to_owned(), cause };
         if name.ends_with('/') {
-            return std::fs::create_dir_all(self.directory.join(name)).map_err(io_error);
+            return std::fs::create_dir_all(self.directory.join(name))
+                .map_err(|cause| FileError::Io { name: name.to_owned(), cause });
         }
+        self.copy_file(name, context)
+    }
 
+    /// Copies the input file `name` into this directory.
+    pub fn copy_file(&self, name: &str, context: &ReplayContext<'_>) -> Result<(), FileError> {
+        let io_error = |cause| FileError::Io { name: name.to_owned(), cause };
         let source = context
             .files
             .join(name)

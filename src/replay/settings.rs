@@ -36,23 +36,28 @@ pub fn missing_value(name: &str, value: &str) -> Option<String> {
 
 /// Returns a warning if the text after a `#` looks like a malformed setting.
 pub fn near_miss(comment: &str) -> Option<String> {
+    let meant = resembled_setting(comment)?;
+    Some(format!(
+        "this line is a comment and has no effect; write \"# {meant}: …\" to make it a setting, \
+         or start it with ## to keep it as a comment"
+    ))
+}
+
+/// Returns the name of the setting that the text after a `#` looks like.
+pub fn resembled_setting(comment: &str) -> Option<&'static str> {
     let comment = comment.trim_start();
     let word_end = comment.find(|character: char| !character.is_alphabetic())?;
     let word = comment[..word_end].to_lowercase();
     let rest = comment[word_end..].trim_start();
 
-    let meant = if rest.starts_with(':') {
+    if rest.starts_with(':') {
         // The colon is there, but the name is misspelled or the spacing is off.
-        names().find(|name| resembles(&word, name))?
+        names().find(|name| resembles(&word, name))
     } else {
         // Without a colon, require the exact name and a plausible value.
         let value = rest.trim_start_matches(['=', ' ']);
-        names().find(|name| word == *name && is_value(name, value))?
-    };
-    Some(format!(
-        "this line is a comment and has no effect; write \"# {meant}: …\" to make it a setting, \
-         or start it with ## to keep it as a comment"
-    ))
+        names().find(|name| word == *name && is_value(name, value))
+    }
 }
 
 fn names() -> impl Iterator<Item = &'static str> {

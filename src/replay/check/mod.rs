@@ -7,7 +7,7 @@ mod inputs;
 mod script;
 
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::compare::compare_step;
 use super::context::ReplayContext;
@@ -17,24 +17,18 @@ use super::plan::{self, Plan};
 use super::playback::StepResult;
 use super::report::{ReplayReport, ReplayStatus, ReportStyle, Reporter};
 use super::roles::RoleMap;
+use super::script_runner::ScriptTool;
 use super::step::{StepAction, Terminator};
 use super::{
-    Diagnostic, ReplayError, ReplayOptions, ReplayResult, current_dir, hints, with_absolute_paths,
+    Diagnostic, ReplayError, ReplayOptions, ReplayResult, Subcommand, current_dir, hints,
+    with_absolute_paths,
 };
 use crate::recording::{Recording, line};
 use crate::session_options::SessionOptions;
 use crate::shell::input::words::quoted;
-use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::start::Start;
 use script::ScriptRun;
-
-/// The tool that runs the script.
-pub enum ScriptTool {
-    KeyMgmtUtil,
-    /// `cloudhsm_mgmt_util`, with its configuration file.
-    MgmtUtil(Wording, Option<PathBuf>),
-}
 
 /// Checks the script on standard input against the recording in `file`, and reports to `sink`.
 pub fn check(
@@ -53,7 +47,8 @@ pub fn check(
         session: with_absolute_paths(session, &start_dir),
         allow_shell: false,
     };
-    let options = ReplayOptions { checks_script: true, style, ..ReplayOptions::default() };
+    let options =
+        ReplayOptions { subcommand: Subcommand::Check, style, ..ReplayOptions::default() };
 
     let mut report = ReplayReport::new(file.to_owned(), &options);
     report.status = match run_and_compare(&mut report, tool, start, &context) {
@@ -89,7 +84,8 @@ fn run_and_compare(
         _ => None,
     };
     if let Some(advice) = wrong_tool {
-        report.script_failure = Some(String::from("this is a recording of another tool"));
+        report.script_failure =
+            Some(Diagnostic::without_line("this is a recording of another tool"));
         report.hints.push(advice.to_owned());
         return Ok(Vec::new());
     }
@@ -98,12 +94,13 @@ fn run_and_compare(
     let run = script::run(tool, start, &plan, context)?;
     if run.stop.is_none() {
         if !run.has_commands {
-            report.script_failure = Some(String::from("the script has no commands"));
+            report.script_failure = Some(Diagnostic::without_line("the script has no commands"));
             return Ok(Vec::new());
         }
         report.add_faults(&run.faults, &context.session);
         if is_strict && !run.faults.unused_options.is_empty() {
-            report.script_failure = Some(String::from("a --fault was never triggered (--strict)"));
+            report.script_failure =
+                Some(Diagnostic::without_line("a --fault was never triggered (--strict)"));
         }
     }
 
@@ -121,7 +118,7 @@ fn run_and_compare(
     }
 
     if let Some(stop) = &run.stop {
-        report.script_failure = Some(stop.summary.clone());
+        report.script_failure = Some(Diagnostic::without_line(&stop.summary));
         for reason in &stop.reasons {
             if !differences.iter().any(|difference| difference.explanations.contains(reason)) {
                 report.hints.push(reason.clone());

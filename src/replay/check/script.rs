@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use super::ScriptTool;
 use crate::recording::{self, Recording};
 use crate::replay::context::ReplayContext;
 use crate::replay::error::{EscapingPath, FileError};
@@ -10,9 +9,9 @@ use crate::replay::faults::{InjectedFaults, UntriggeredFaults};
 use crate::replay::header::{ClusterAge, faults_in, header};
 use crate::replay::plan::{self, Plan};
 use crate::replay::scratch_dir::ScratchDir;
-use crate::replay::{Diagnostic, input, key_length, mgmt_input, system_error};
+use crate::replay::script_runner::{FinishedLine, ScriptRunner, ScriptTool};
+use crate::replay::{Diagnostic, key_length, system_error};
 use crate::shell::input::line::Line;
-use crate::shell::input::words;
 use crate::shell::memory_io::MemoryIo;
 use crate::shell::recorder::Header;
 use crate::shell::tool::{LineOutcome, Tool};
@@ -63,14 +62,13 @@ pub fn run(
     let file = context.recording.to_owned();
     start.recording = Some(RecordingTarget { file, force: false, header: header.clone() });
 
-    let runner =
-        Runner { options: start.shell, header, expected, context, output: MemoryIo::default() };
+    let check = Check { tool, options: start.shell, header, expected, context };
     let not_started = |error| Diagnostic::without_line(format!("can't run the script: {error}"));
     match tool {
         ScriptTool::KeyMgmtUtil => {
             let opened =
                 key_mgmt_util::run::open(&start, &InputMode::Lines, context.session.indent);
-            runner.run(opened.map_err(not_started)?)
+            check.run(opened.map_err(not_started)?)
         }
         ScriptTool::MgmtUtil(wording, file) => {
             let opened = cloudhsm_mgmt_util::run::open(&start, *wording, file.as_deref())
@@ -80,20 +78,20 @@ pub fn run(
                     "can't run the script: a server is unreachable",
                 ));
             }
-            runner.run(opened)
+            check.run(opened)
         }
     }
 }
 
-struct Runner<'a> {
+struct Check<'a> {
+    tool: &'a ScriptTool,
     options: ShellOptions,
     header: Header,
     expected: &'a Plan,
     context: &'a ReplayContext<'a>,
-    output: MemoryIo,
 }
 
-impl Runner<'_> {
+impl Check<'_> {
     fn run(&self, open_tool: OpenTool<impl Tool + 'static>) -> Result<ScriptRun, Diagnostic> {
         let OpenTool { tool, opened, login } = open_tool;
         let directory = ScratchDir::enter(self.context.start_dir)?;
@@ -105,14 +103,15 @@ impl Runner<'_> {
 
         let clock = opened.cluster.clock();
         let start_time = clock.now();
-        let mut shell = Shell::for_check(tool, self.options, &self.header, &self.output)?
-            .with_silent_command(login);
-        shell.begin()?;
+        let output = MemoryIo::default();
+        let shell = Shell::for_check(tool, self.options, &self.header, &output)?;
+        let mut runner = ScriptRunner::begin(shell.with_silent_command(login), output)?;
 
         // The first step is the banner.
-        let mut notes = vec![StepNotes::default(); 1 + shell.recorder()?.step_count()];
-        let stop = self.run_lines(&mut shell, &mut notes)?;
+        let mut notes = vec![StepNotes::default(); 1 + runner.shell.recorder()?.step_count()];
+        let stop = self.run_lines(&mut runner, &mut notes)?;
 
+        let mut shell = runner.shell;
         let recorder = shell.recorder()?;
         system_error::check(recorder.files.system_error.take(), None)?;
         let has_commands = recorder.has_commands();
@@ -136,34 +135,22 @@ impl Runner<'_> {
             cluster_line: None,
         };
 
-        // An outage that has begun has had its effect, so its end doesn't have to be reached.
         let elapsed = clock.now().saturating_sub(start_time);
-        let mut nodes = opened.settings.nodes.clone();
-        for node in &mut nodes {
-            if node.down_after.is_none_or(|start| start <= elapsed) {
-                node.up_after = None;
-            }
-        }
-        let faults = injected.untriggered_in(&opened.cluster, &nodes, elapsed);
+        let faults = injected.never_begun_in(&opened.cluster, &opened.settings.nodes, elapsed);
         Ok(ScriptRun { recording, plan, notes, has_commands, unlisted_inputs, stop, faults })
     }
 
     /// Runs lines until the script ends or must stop, and adds `notes` for each recorded step.
     fn run_lines(
         &self,
-        shell: &mut Shell,
+        runner: &mut ScriptRunner,
         notes: &mut Vec<StepNotes>,
     ) -> Result<Option<Stop>, Diagnostic> {
         loop {
-            // Only the recording is compared.
-            self.output.take_output();
-            let line = shell.read_line()?;
-            let place = format!("line {} of the script", shell.current_line().number.unwrap_or(1));
+            let (number, line) = runner.next_line()?;
+            let place = format!("line {number} of the script");
             if let Line::Text(text) = &line {
-                if is_blank_or_comment(text) {
-                    continue;
-                }
-                self.check_paths(text).map_err(|EscapingPath(path)| {
+                self.tool.check_paths(text).map_err(|EscapingPath(path)| {
                     Diagnostic::without_line(format!(
                         "{place} uses {path:?}, but --check runs in a temporary directory; use a \
                          relative path without \"..\""
@@ -171,19 +158,17 @@ impl Runner<'_> {
                 })?;
             }
 
-            let old_length = shell.recorder()?.text().len();
-            let Some(outcome) = shell.run_line(line)? else { return Ok(None) };
-            let text = shell.recorder()?.text().as_bytes();
-            if text.len() as u64 > recording::MAX_LENGTH {
+            let Some(FinishedLine { outcome, recorded }) = runner.run(line)? else {
+                return Ok(None);
+            };
+            let shell = &mut runner.shell;
+            if shell.recorder()?.text().len() as u64 > recording::MAX_LENGTH {
                 return Err(unrecordable(recording::Error::TooLong));
             }
 
-            // A line can add a second step, the `$ cat` of the file that it wrote.
-            let added: Vec<_> =
-                String::from_utf8_lossy(&text[old_length..]).lines().map(str::to_owned).collect();
             let wrapped_key = shell.wrapped_key();
             let has_fixed_key_length =
-                key_length::is_fixed(&added, wrapped_key.as_ref(), || shell.own_keys());
+                key_length::is_fixed(&recorded, wrapped_key.as_ref(), || shell.own_keys());
             let step_notes = StepNotes {
                 outcome: Some(outcome),
                 explanation: shell.explanation(),
@@ -213,23 +198,6 @@ impl Runner<'_> {
             }
         }
     }
-
-    /// Checks that a line's files are inside the temporary directory.
-    fn check_paths(&self, line: &str) -> Result<(), EscapingPath> {
-        // A line that can't be split into words never runs.
-        let Ok(words) = words::split(line) else { return Ok(()) };
-        match self.expected.mgmt_util {
-            // The answers aren't known yet, but none of them names a file to write.
-            Some(_) => mgmt_input::check_paths(&words, ""),
-            None => input::check_paths(&words),
-        }
-    }
-}
-
-fn is_blank_or_comment(line: &str) -> bool {
-    let is_recordable = recording::line::control_character(line).is_none();
-    let is_blank = words::split(line).is_ok_and(|words| words.is_empty());
-    is_recordable && (is_blank || words::is_comment(line))
 }
 
 fn unrecordable(error: recording::Error) -> Diagnostic {

@@ -32,7 +32,7 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
         }
     }
     if let Some(failure) = &report.script_failure {
-        lines.push(annotate_diagnostic("error", &file, &Diagnostic::without_line(failure)));
+        lines.push(annotate_diagnostic("error", &file, failure));
     }
     let level = if report.is_denied() { "error" } else { "warning" };
     lines.extend(report.warnings.iter().map(|warning| annotate_diagnostic(level, &file, warning)));

@@ -28,7 +28,7 @@ pub fn object(report: &ReplayReport) -> String {
         "hints": report.hints,
     });
     if let Some(failure) = &report.script_failure {
-        object["errors"] = json!([diagnostic(&Diagnostic::without_line(failure))]);
+        object["errors"] = json!([diagnostic(failure)]);
     }
     if !report.session.is_empty() {
         object["session"] = report.session.as_str().into();

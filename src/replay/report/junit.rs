@@ -4,23 +4,30 @@ use std::time::Duration;
 
 use super::text::{self, TextStyle};
 use super::{ReplayReport, ReplayStatus};
-use crate::replay::Diagnostic;
+use crate::replay::{Diagnostic, Subcommand};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
 use crate::shell::output::workflow_commands::{LEGACY_PREFIX, starts_with_command};
 
 /// Builds the XML document. Each entry in `run_failures` becomes a failed test case with no file.
-pub fn document(reports: &[ReplayReport], run_failures: &[String]) -> String {
-    let failures = run_failures.iter().map(|reason| TestCase::for_run(TestStatus::Failure, reason));
-    test_suite(&reports.iter().map(TestCase::for_recording).chain(failures).collect::<Vec<_>>())
+pub fn document(
+    subcommand: Subcommand,
+    reports: &[ReplayReport],
+    run_failures: &[String],
+) -> String {
+    let suite = subcommand.name();
+    let mut cases: Vec<_> = reports.iter().map(TestCase::for_recording).collect();
+    for reason in run_failures {
+        cases.push(TestCase::for_run(suite, TestStatus::Failure, reason));
+    }
+    test_suite(suite, &cases)
 }
 
 /// A placeholder report, which CI sees if the run ends before writing its results.
-pub fn unfinished() -> String {
-    test_suite(&[TestCase::for_run(
-        TestStatus::Error,
-        "kmu replay didn't finish; see the job's log",
-    )])
+pub fn unfinished(subcommand: Subcommand) -> String {
+    let suite = subcommand.name();
+    let reason = format!("{suite} didn't finish; see the job's log");
+    test_suite(suite, &[TestCase::for_run(suite, TestStatus::Error, &reason)])
 }
 
 #[derive(Default)]
@@ -44,9 +51,9 @@ enum TestStatus {
 }
 
 impl TestCase {
-    fn for_run(status: TestStatus, reason: &str) -> Self {
+    fn for_run(suite: &str, status: TestStatus, reason: &str) -> Self {
         let details = without_passwords(reason);
-        let name = String::from("kmu replay");
+        let name = suite.to_owned();
         let message = details.clone();
         Self { name, status: Some(status), message, details, ..Self::default() }
     }
@@ -63,7 +70,7 @@ impl TestCase {
             ReplayStatus::Error(error) => Self::with_details(TestStatus::Error, describe(error)),
             ReplayStatus::Different(differences) => Self {
                 status: Some(TestStatus::Failure),
-                message: text::count(differences),
+                message: text::reason(report, differences),
                 details: text::details(report, differences, TextStyle::PLAIN),
                 ..Self::default()
             },
@@ -87,9 +94,9 @@ impl TestCase {
         Self { status: Some(status), message, details, ..Self::default() }
     }
 
-    fn to_xml(&self) -> String {
+    fn to_xml(&self, suite: &str) -> String {
         let name = escaped(&self.name);
-        let mut start = format!(r#"    <testcase classname="kmu replay" name="{name}""#);
+        let mut start = format!(r#"    <testcase classname="{suite}" name="{name}""#);
         if let Some(line) = self.line {
             start += &format!(r#" file="{name}" line="{line}""#);
         }
@@ -118,10 +125,10 @@ impl TestCase {
     }
 }
 
-fn test_suite(cases: &[TestCase]) -> String {
+fn test_suite(suite: &str, cases: &[TestCase]) -> String {
     let count = |status| cases.iter().filter(|case| case.status == Some(status)).count();
     let attributes = format!(
-        r#"name="kmu replay" tests="{}" failures="{}" errors="{}" time="{:.3}""#,
+        r#"name="{suite}" tests="{}" failures="{}" errors="{}" time="{:.3}""#,
         cases.len(),
         count(TestStatus::Failure),
         count(TestStatus::Error),
@@ -129,7 +136,7 @@ fn test_suite(cases: &[TestCase]) -> String {
     );
 
     let skipped = count(TestStatus::Skipped);
-    let cases: String = cases.iter().map(TestCase::to_xml).collect();
+    let cases: String = cases.iter().map(|case| case.to_xml(suite)).collect();
     format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {attributes}>\n  \
          <testsuite {attributes} skipped=\"{skipped}\">\n{cases}  </testsuite>\n</testsuites>\n"

@@ -9,15 +9,15 @@ use std::path::Path;
 
 use super::junit;
 use crate::files::write_file::{Readers, is_stream, write_file};
-use crate::replay::{ReplayError, SystemError};
+use crate::replay::{ReplayError, Subcommand, SystemError};
 use kmu_cluster_setup::own::{self, directory};
 
 /// How many bytes of an existing file to read when looking for the JUnit root element.
 const HEAD_LENGTH: u64 = 1024;
 
 /// Writes a placeholder report that marks the run as unfinished, creating its directory if needed.
-pub fn reserve(file: &Path) -> Result<(), ReplayError> {
-    write_placeholder(file).map_err(|error| failed(file, error))
+pub fn reserve(file: &Path, subcommand: Subcommand) -> Result<(), ReplayError> {
+    write_placeholder(file, subcommand).map_err(|error| failed(file, error))
 }
 
 pub fn write(file: &Path, document: &str) -> Result<(), ReplayError> {
@@ -26,7 +26,7 @@ pub fn write(file: &Path, document: &str) -> Result<(), ReplayError> {
 }
 
 /// Replaces the results of an earlier run with a report that says that this one didn't finish.
-fn write_placeholder(file: &Path) -> io::Result<()> {
+fn write_placeholder(file: &Path, subcommand: Subcommand) -> io::Result<()> {
     // In a pipe or a device, the real report couldn't replace the placeholder.
     if is_stream(file) {
         return Ok(());
@@ -41,7 +41,7 @@ fn write_placeholder(file: &Path) -> io::Result<()> {
 
     own::check_outside_dev(file)?;
     fs::create_dir_all(directory(file))?;
-    let written = write_file(file, junit::unfinished().as_bytes(), Readers::Unrestricted);
+    let written = write_file(file, junit::unfinished(subcommand).as_bytes(), Readers::Unrestricted);
     if written.is_err() && has_content {
         // The placeholder couldn't be written, but the old results must still go. Deleting the file
         // works even on a full disk. In a read-only directory, truncate it instead. The write error

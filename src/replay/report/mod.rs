@@ -45,7 +45,7 @@ pub struct ReplayReport {
     pub warnings: Vec<Diagnostic>,
     pub hints: Vec<String>,
     /// Why the script of `record --check` fails, whatever its output.
-    pub script_failure: Option<String>,
+    pub script_failure: Option<Diagnostic>,
     /// The transcript of the replayed session. Empty unless `--verbose` was given.
     pub session: String,
     pub duration: Duration,
@@ -114,7 +114,7 @@ impl ReplayReport {
         }
     }
 
-    /// Whether recording the script again may fix a check. An unchanged script would fail again.
+    /// Whether saving the new output may fix a failure. An unchanged script would fail again.
     fn is_outdated(&self) -> bool {
         let ReplayStatus::Different(differences) = &self.status else { return false };
         self.script_failure.is_none()
@@ -194,7 +194,8 @@ impl<'a> Reporter<'a> {
         // Write the JUnit report last, so that it doesn't show a pass if printing fails.
         self.print_end(result, &failures).map_err(ReplayError::Output)?;
         if let Some(file) = &self.options.junit {
-            junit_file::write(file, &junit::document(&self.reports, &failures))?;
+            let document = junit::document(self.options.subcommand, &self.reports, &failures);
+            junit_file::write(file, &document)?;
         }
         Ok(result)
     }

@@ -8,7 +8,7 @@ use similar::ChangeTag;
 use super::{ReplayReport, ReplayStatus};
 use crate::replay::diff::{Difference, DifferenceKind};
 use crate::replay::header::option_words;
-use crate::replay::{ReplayOptions, ReplayResult};
+use crate::replay::{ReplayOptions, ReplayResult, Subcommand};
 use crate::session_options::SessionOptions;
 use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::output::escape::escape_controls;
@@ -70,7 +70,7 @@ fn status_line(report: &ReplayReport, style: TextStyle) -> String {
         ReplayStatus::Error(_) => (RED, format!("ERROR {name}")),
         ReplayStatus::Different(differences) => {
             let suffix = if report.is_denied() { format!(", {warnings}") } else { String::new() };
-            let reason = report.script_failure.clone().unwrap_or_else(|| count(differences));
+            let reason = reason(report, differences);
             (RED, format!("FAIL  {name}: {reason}{suffix}"))
         }
         _ if report.is_denied() => (RED, format!("FAIL  {name}: {warnings} (--deny-warnings)")),
@@ -128,8 +128,16 @@ fn hint_lines(hint: &str, style: TextStyle) -> String {
     text
 }
 
+/// Says in one line why a file fails.
+pub fn reason(report: &ReplayReport, differences: &[Difference]) -> String {
+    match &report.script_failure {
+        Some(failure) => failure.to_string(),
+        None => count(differences),
+    }
+}
+
 /// Formats a count such as "2 commands differ".
-pub fn count(differences: &[Difference]) -> String {
+fn count(differences: &[Difference]) -> String {
     let settings =
         differences.iter().filter(|difference| difference.kind == DifferenceKind::Setting).count();
     match (settings, differences.len() - settings) {
@@ -214,20 +222,18 @@ pub fn summary(
         }
     }
 
-    let different =
-        reports.iter().filter(|report| matches!(report.status, ReplayStatus::Different(_)));
-    let files: Vec<_> = different.map(|report| argument(&report.file)).collect();
-    if options.checks_script {
-        if reports.iter().any(ReplayReport::is_outdated) {
-            text += RECORD_AGAIN;
+    let outdated = reports.iter().filter(|report| report.is_outdated());
+    let files: Vec<_> = outdated.map(|report| argument(&report.file)).collect();
+    if !files.is_empty() {
+        match options.subcommand {
+            Subcommand::Replay => text += &bless_suggestion(&files, options, session),
+            Subcommand::Check => text += RECORD_AGAIN,
         }
-    } else if !files.is_empty() {
-        text += &bless_suggestion(&files, options, session);
     }
     text
 }
 
-/// Formats the advice to update `files` with `kmu replay --bless`.
+/// Formats the advice to update `files` with `--bless`.
 fn bless_suggestion(files: &[String], options: &ReplayOptions, session: &SessionOptions) -> String {
     let mut words = repeated_options(options, session);
     let mut purpose = String::from("To accept the new output");
@@ -241,7 +247,7 @@ fn bless_suggestion(files: &[String], options: &ReplayOptions, session: &Session
     words.extend_from_slice(files);
 
     let arguments: Vec<_> = words.iter().map(|word| quoted(&escape_controls(word))).collect();
-    format!("{purpose}: kmu replay --bless {}\n", arguments.join(" "))
+    format!("{purpose}: {} --bless {}\n", options.subcommand.name(), arguments.join(" "))
 }
 
 /// Formats the totals, such as "3 same, 1 different, 0 not replayed".
