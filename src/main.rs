@@ -65,6 +65,7 @@ fn dispatch(cli: &Cli) -> io::Result<Exit> {
         Some(TopCommand::Replay { recordings, options }) => {
             actions::replay(cli, recordings, options)
         }
+        Some(TopCommand::Test(options)) => actions::test(cli, options),
         Some(TopCommand::Run(options)) => Ok(actions::run(cli, options)),
         Some(TopCommand::Sweep(options)) => Ok(actions::sweep(cli, options)),
         Some(TopCommand::Translate { file }) => actions::translate(cli, file),

@@ -13,13 +13,13 @@ use std::process::Command;
 /// Each picture's file in docs/images, its title, and the `expect` script that produces it.
 const PICTURES: [(&str, &str, &str); 2] = [
     ("completion.svg", "Tab lists the curves for genECCKeyPair and completes a name", COMPLETION),
-    ("replay.svg", "kmu replay shows a diff for a golden test that fails", REPLAY),
+    ("test.svg", "kmu test shows that removing -nex makes a key extractable", TEST),
 ];
 
 /// The height of the terminal that kmu runs in. The SVG images are cropped to the height of their
 /// text.
 const ROWS: NonZeroU16 = NonZeroU16::new(60).unwrap();
-const COLUMNS: NonZeroU16 = NonZeroU16::new(112).unwrap();
+const COLUMNS: NonZeroU16 = NonZeroU16::new(116).unwrap();
 
 /// An `expect` script that demonstrates tab completion: Tab lists the curves, then replaces a
 /// curve's name with its number. To wait for an argument hint such as `<label>`, the script matches
@@ -40,12 +40,18 @@ send -- "p256\t"
 expect -re "label>.*$drawn"
 "#;
 
-/// Records a session, then replays it with one HSM down.
-const REPLAY: &str = r#"
-exec sh -c {echo genECCKeyPair -i 2 -l my-key | "$KMU" --ephemeral --login record golden.txt}
+/// Blesses a test, then runs it without its `-nex`.
+const TEST: &str = r#"
+exec sh -c {
+    write() { printf '%s\n' '# kmu: --login' "$1" '$ keys' > tests/root.kmu; }
+    mkdir tests
+    write 'genECCKeyPair -i 2 -l root -nex'
+    "$KMU" test --bless
+    write 'genECCKeyPair -i 2 -l root'
+}
 spawn -noecho sh -c {
-    echo "\$ kmu replay --fault 'node 1 down' golden.txt"
-    exec "$KMU" replay --fault 'node 1 down' golden.txt
+    echo "\$ kmu test"
+    exec "$KMU" test
 }
 expect eof
 "#;

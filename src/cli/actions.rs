@@ -25,9 +25,12 @@ use kmu_cluster_setup::read_settings;
 /// Makes the checks that clap can't. If one fails, reports it and returns how kmu exits.
 pub fn check_options(cli: &Cli) -> io::Result<Option<Exit>> {
     // Replace an old JUnit report first, so that it can't outlive a failed check.
-    if let Some(TopCommand::Replay { options, .. }) = &cli.command
-        && let Err(error) = options.reserve_report()
-    {
+    let reserved = match &cli.command {
+        Some(TopCommand::Replay { options, .. }) => options.reserve_report(),
+        Some(TopCommand::Test(options)) => options.for_reports().reserve_report(),
+        _ => Ok(()),
+    };
+    if let Err(error) = reserved {
         return replay_failed(cli, error).map(Some);
     }
 
@@ -36,7 +39,7 @@ pub fn check_options(cli: &Cli) -> io::Result<Option<Exit>> {
         reject_option(cli, &reason);
         return Ok(Some(exit));
     }
-    if let Some(reason) = cli.login_option_error() {
+    if let Some(reason) = cli.test_option_error().or_else(|| cli.login_option_error()) {
         reject_option(cli, &reason);
         return Ok(Some(Exit::Shell(Ended::Refused)));
     }
@@ -151,6 +154,14 @@ pub fn replay(
     };
 
     match replay::replay(recordings, &options, &cli.session, &mut StandardOutput) {
+        Ok(result) => Ok(Exit::Replayed(result)),
+        Err(error) => replay_failed(cli, error),
+    }
+}
+
+pub fn test(cli: &Cli, options: &replay::TestOptions) -> io::Result<Exit> {
+    let style = replay::ReportStyle::from_process(cli.output == Format::Json);
+    match replay::test(options, style, &mut StandardOutput) {
         Ok(result) => Ok(Exit::Replayed(result)),
         Err(error) => replay_failed(cli, error),
     }

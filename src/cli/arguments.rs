@@ -9,6 +9,7 @@ use std::path::Path;
 
 use clap::builder::Resettable;
 use clap::error::{ContextKind, ErrorKind};
+use clap::parser::ValueSource;
 use clap::{Arg, Command, CommandFactory, FromArgMatches};
 
 use super::mode::{self, MODES, NAME};
@@ -23,6 +24,8 @@ use kmu_cluster_setup::{Profile, environment};
 
 /// The subcommands whose last arguments are another program's command line.
 const TAKES_PROGRAM: [&str; 2] = ["run", "sweep"];
+
+const TEST: &str = "test";
 
 impl Cli {
     /// Parses the process's arguments, or exits after printing the help, the version or a usage
@@ -106,6 +109,13 @@ impl Cli {
     /// Parses the arguments, with defaults from environment variables. Under `kmu run`, that
     /// includes the variables that the user's program has dropped.
     fn parse_with_environment(arguments: &[OsString]) -> Result<Self, clap::Error> {
+        // The first condition spares other commands a parse.
+        if arguments.iter().any(|word| word == TEST)
+            && subcommand_name(arguments).as_deref() == Some(TEST)
+        {
+            return Self::parse_test(arguments);
+        }
+
         let command = || Self::command().mut_args(without_empty_variable);
         let mut matches = command().try_get_matches_from(arguments)?;
 
@@ -122,6 +132,27 @@ impl Cli {
             matches = with_defaults.try_get_matches_from(arguments)?;
         }
         Self::from_arg_matches_mut(&mut matches)
+    }
+
+    /// Parses the command line of `kmu test`, which ignores kmu's environment variables.
+    fn parse_test(arguments: &[OsString]) -> Result<Self, clap::Error> {
+        let mut command = Self::command().mut_args(|option| option.env(Resettable::Reset));
+        let matches = command.try_get_matches_from_mut(arguments)?;
+
+        let mut cli = Self::from_arg_matches(&matches)?;
+        for option in command.get_arguments() {
+            let id = option.get_id().as_str();
+            let is_given = matches.value_source(id) == Some(ValueSource::CommandLine);
+            if is_given && !global_options_used_by(TEST).contains(&id) {
+                cli.stray_test_option = Some(match option.get_long() {
+                    Some(name) => format!("--{name}"),
+                    None => option.to_string(),
+                });
+            }
+        }
+        // `-v` would exit with 0 before it could be rejected.
+        cli.versions = false;
+        Ok(cli)
     }
 }
 
@@ -200,6 +231,7 @@ fn global_options_used_by(subcommand: &str) -> &'static [&'static str] {
         "record" => &["cluster", "profile", "dialect", "state"],
         "replay" => &["cluster", "profile", "dialect", "output"],
         "run" | "sweep" => &["cluster", "profile", "dialect", "output"],
+        TEST => &["output"],
         "translate" => &["cluster"],
         _ => &[],
     }

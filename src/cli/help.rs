@@ -10,7 +10,7 @@ pub type HelpRow = (&'static str, &'static str);
 pub const EXAMPLES: [HelpRow; 7] = [
     ("kmu --login", "Open the key_mgmt_util prompt"),
     ("kmu --ephemeral --strict < script.txt", "Run a script on a temporary cluster"),
-    ("kmu --ephemeral record golden.txt", "Record a golden test for kmu replay"),
+    ("kmu test", "Run the golden tests in ./tests"),
     ("kmu sweep -- ./script.sh", "Test your own script against HSM failures"),
     ("kmu --login genECCKeyPair -i 2 -l my-key", "Run one command"),
     ("kmu help genECCKeyPair", "Show help for a command"),
@@ -47,7 +47,7 @@ pub const VARIABLES: [HelpRow; 13] = [
     (environment::LOCK_TIMEOUT, "The default for --lock-timeout"),
     ("NO_COLOR", "Disables colors and inline hints"),
     ("CLICOLOR", "0 has the same effect as NO_COLOR"),
-    ("CLICOLOR_FORCE", "Colors kmu's help and replay's diffs even in a pipe or a file"),
+    ("CLICOLOR_FORCE", "Colors kmu's help and diffs even in a pipe or a file"),
 ];
 
 /// Formats a section of `--help`, without a trailing newline. If the window is too narrow for two

@@ -6,6 +6,7 @@ use clap::CommandFactory;
 
 use super::mode::{MODES, RunMode};
 use super::{Cli, ClusterAction, TopCommand};
+use crate::replay::SCRIPT_OPTIONS;
 use crate::session_options::{is_fault, misspelled_command};
 use crate::shell::completion::suggest::nearest;
 use crate::shell::presentation::Persona;
@@ -47,6 +48,17 @@ impl Cli {
             ));
         }
         if self.strict { Some(format!("the faults file {name} does not exist")) } else { None }
+    }
+
+    /// Returns an error if `kmu test` was given an option for sessions.
+    pub(super) fn test_option_error(&self) -> Option<String> {
+        let option = self.stray_test_option.as_deref()?;
+        let advice = if SCRIPT_OPTIONS.contains(&option) {
+            "put it in the script's \"# kmu:\" line"
+        } else {
+            "remove it, because the script alone decides how a test runs"
+        };
+        Some(format!("{option} doesn't apply to kmu test; {advice}"))
     }
 
     /// Returns an error if `--login` is used where it would have no effect.

@@ -100,13 +100,14 @@ const STATUSES: [HelpRow; 5] = [
     (
         "1",
         "A command failed under --strict, an I/O error occurred, a kmu subcommand failed, a \
-         replay differed, a sweep found a failure, or a translation needs manual changes.",
+         golden test failed, a replay differed, a sweep found a failure, or a translation needs \
+         manual changes.",
     ),
     (
         "2",
         "The command line is invalid (an unknown mode, command, option or value, or a missing \
-         file), or a file can't be replayed, swept or translated. With --strict, an unknown mode \
-         or command exits with 1 instead.",
+         file), or a file can't be tested, replayed, swept or translated. With --strict, an \
+         unknown mode or command exits with 1 instead.",
     ),
     (
         "125-127",

@@ -33,9 +33,9 @@ use mode::RunMode;
 /// kmu's version number. In a release build, the commit hash follows in parentheses, if known.
 const VERSION: &str = env!("KMU_VERSION");
 
-/// A clap help template that puts the examples before the usage line.
+/// A clap help template that puts the examples before the commands, and fits `-h` on one screen.
 const HELP_TEMPLATE: &str =
-    "{about}\n\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
+    "{about}\n{usage-heading} {usage}\n\n{before-help}{all-args}{after-help}";
 
 /// The end of `kmu record --help`: the top-level options that apply to recording.
 const RECORD_OPTIONS: &str = "\
@@ -53,6 +53,19 @@ Examples:
   kmu record --ephemeral session.txt < script.txt
   kmu record --ephemeral --check session.txt < script.txt";
 
+/// The end of `kmu test --help`.
+const TEST_SCRIPTS: &str = "\
+Lines in a script:
+  # kmu: OPTIONS  Set --login, --fault, --cluster, --profile, --dialect, --indent or --seed
+  # kmu: TOOL     Use key_mgmt_util (the default) or cloudhsm_mgmt_util
+  # fails: TEXT   Expect the next command to fail and print TEXT
+
+After the first command, a `# kmu:` line starts a new session, and takes only --login and a tool.
+
+Examples:
+  kmu test
+  kmu test --bless tests/keys.kmu";
+
 /// The end of `kmu replay --help`: the top-level options that apply to replays.
 const REPLAY_OPTIONS: &str = "\
 Session options:
@@ -63,8 +76,8 @@ Session options:
 --cluster and --profile apply only to recordings that don't specify their own.
 
 Examples:
-  kmu replay tests/golden
-  kmu replay --bless tests/golden/keys.txt";
+  kmu replay recordings
+  kmu replay --bless recordings/keys.txt";
 
 /// kmu's parsed command-line arguments.
 #[derive(Clone, Parser)]
@@ -148,6 +161,10 @@ pub struct Cli {
     /// The subcommand, such as `cluster` or `replay`, if one was given.
     #[command(subcommand)]
     pub command: Option<TopCommand>,
+
+    /// An option on the command line of `kmu test` that would have no effect.
+    #[arg(skip)]
+    stray_test_option: Option<String>,
 }
 
 /// kmu's own subcommands, as opposed to the commands of the emulated tools.
@@ -158,7 +175,14 @@ pub enum TopCommand {
         #[command(subcommand)]
         action: ClusterAction,
     },
-    /// Run recordings as tests and show any differences
+    /// Run golden tests, or update them with --bless
+    ///
+    /// Each NAME.kmu script runs on a new in-memory cluster, with a fixed seed, in a temporary
+    /// directory. Its output must equal NAME.golden. The exit status is 1 if a test fails, and 2 if
+    /// one can't be run or blessed.
+    #[command(after_help = help::wrap_to_terminal(TEST_SCRIPTS))]
+    Test(replay::TestOptions),
+    /// Run recorded sessions and show any differences
     ///
     /// Each recording runs on a new in-memory cluster, in a temporary directory. The exit status is
     /// 1 if any output differs, and 2 if a recording can't be replayed.

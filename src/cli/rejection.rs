@@ -43,12 +43,22 @@ pub fn note(program: &OsStr, options: &[OsString], words: &[OsString]) {
 fn is_tool_command(name: &OsStr, arguments: &[Word]) -> bool {
     let is_help =
         arguments.first().is_some_and(|word| word.as_str() == "help" || asks_for_help(word));
-    let is_for_kmu = !is_tool(name) && arguments.iter().any(|word| is_subcommand(word));
+    let is_for_kmu = !is_tool(name) && has_subcommand(arguments);
     !is_help && !is_for_kmu
 }
 
-fn is_subcommand(word: &str) -> bool {
-    Cli::command().find_subcommand(word).is_some()
+/// Whether a word names a subcommand. After a mode or a command, `test` is only a label or a file.
+fn has_subcommand(arguments: &[Word]) -> bool {
+    let kmu = Cli::command();
+    for word in arguments {
+        if MODES.contains(&word.as_str()) || key_mgmt_util::commands::find(word).is_some() {
+            return false;
+        }
+        if kmu.find_subcommand(word.as_str()).is_some() {
+            return true;
+        }
+    }
+    false
 }
 
 fn is_tool(word: &OsStr) -> bool {

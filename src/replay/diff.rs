@@ -82,6 +82,29 @@ impl Difference {
         empty.with_changes(old.as_slice(), new.as_slice())
     }
 
+    /// The diff of a `command` and its output in a golden file, where `offset` lines precede it.
+    /// `line` is the command's line in the script.
+    pub fn of_golden(
+        line: usize,
+        command: &str,
+        offset: usize,
+        old: &[&str],
+        new: &[&str],
+    ) -> Self {
+        let mut mask = TranscriptMask::default();
+        let mut difference = Self { line, title: mask.apply(command), offset, ..Self::default() };
+        for change in operations(old, new).iter().flat_map(|edit| edit.iter_changes(old, new)) {
+            match change.tag() {
+                // Only a line that was edited by hand can hold a password.
+                ChangeTag::Delete => difference.push(change.tag(), &mask.apply(change.value())),
+                ChangeTag::Equal | ChangeTag::Insert => {
+                    difference.push(change.tag(), change.value())
+                }
+            }
+        }
+        difference
+    }
+
     fn with_hunks(mut self, step: &ReplayStep, hunks: &[Hunk], recording: &Recording) -> Self {
         for row in rows(step, hunks) {
             match row {

@@ -135,10 +135,16 @@ pub fn check_paths(words: &[Word], answers: &str) -> Result<(), EscapingPath> {
     }
 
     // The answer to this question is a path too.
-    if command.questions_for(arguments).contains(&Question::SignedFile) {
+    if asks_for_signed_file(words) {
         answers.lines().try_for_each(check_path)?;
     }
     Ok(())
+}
+
+/// Whether a command asks for the file with the signatures of a second factor.
+pub fn asks_for_signed_file(words: &[Word]) -> bool {
+    let Some((command, arguments)) = parse(words) else { return false };
+    command.questions_for(arguments).contains(&Question::SignedFile)
 }
 
 /// Lists the files that a command's approval template refers to.

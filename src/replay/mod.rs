@@ -1,6 +1,9 @@
 //! `kmu replay`: runs recorded `key_mgmt_util` and `cloudhsm_mgmt_util` sessions on a fresh
 //! in-memory cluster, and compares their output with the recording. docs/reference/recordings.md
 //! describes the format.
+//!
+//! `kmu record --check` (`check`) and `kmu test` (`suite`) run scripts instead, and share the
+//! reports.
 
 mod bless;
 mod check;
@@ -32,6 +35,7 @@ mod settings;
 mod setup;
 mod shape;
 mod step;
+mod suite;
 mod system_error;
 mod tokenize;
 
@@ -50,6 +54,8 @@ pub use report::ReportStyle;
 pub use report::text::diff_texts;
 use report::{ReplayReport, ReplayStatus, Reporter};
 pub use script_runner::ScriptTool;
+pub use suite::TestOptions;
+pub(crate) use suite::{SCRIPT_OPTIONS, test};
 
 /// The options of a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args)]
@@ -101,6 +107,7 @@ pub enum Subcommand {
     #[default]
     Replay,
     Check,
+    Test,
 }
 
 impl Subcommand {
@@ -108,6 +115,7 @@ impl Subcommand {
         match self {
             Self::Replay => "kmu replay",
             Self::Check => "kmu record --check",
+            Self::Test => "kmu test",
         }
     }
 }

@@ -73,6 +73,11 @@ impl ScriptRunner {
         let recorded = String::from_utf8_lossy(added).lines().map(str::to_owned).collect();
         Ok(Some(FinishedLine { outcome, recorded }))
     }
+
+    /// Whether a command was stopped because it printed too much.
+    pub fn has_overflowed(&self) -> bool {
+        self.output.overflowed()
+    }
 }
 
 fn is_blank_or_comment(line: &str) -> bool {

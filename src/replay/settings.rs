@@ -7,7 +7,7 @@ use crate::session_options::is_fault;
 use crate::tools::find_command;
 
 /// The options that belong in a `# kmu:` line.
-const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];
+pub const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];
 
 /// The minimum length of a setting name for `near_miss` to look for typos of it. Short names are
 /// too close to ordinary words, as `file` is to `fine`.
@@ -68,7 +68,7 @@ fn resembles(word: &str, name: &str) -> bool {
     word == name || (name.len() >= MIN_TYPO_NAME_LENGTH && is_typo(word, name))
 }
 
-fn is_typo(word: &str, name: &str) -> bool {
+pub fn is_typo(word: &str, name: &str) -> bool {
     strsim::damerau_levenshtein(word, name) == 1
 }
 

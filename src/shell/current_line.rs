@@ -20,6 +20,8 @@ pub struct CurrentLine {
     /// A message about a requirement that the command missed even though it succeeded, such as
     /// "-min_srv 2 wasn't met: the key is on 1 HSM(s)".
     pub unmet: Option<String>,
+    /// Whether the command asked a question, but no answer could be read.
+    pub lacks_answer: bool,
     /// The key that the command wrapped.
     pub wrapped_key: Option<Handle>,
     /// Collected only if warnings aren't printed, as in a replay.

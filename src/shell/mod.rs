@@ -46,7 +46,7 @@ pub use stdio::{
     argument_words, ask_hidden, check_password, is_interactive, print, run_standalone,
 };
 
-use console::{LineSource, ShellConsole};
+use console::{LineSource, PasswordSource, ShellConsole};
 use input::line::Line;
 use input::words::{Quoting, Word};
 use keys::KeysCommand;
@@ -177,7 +177,7 @@ impl Shell {
         let source = LineSource::piped(memory.clone());
         let sink = Box::new(memory.clone());
         let mut shell = Self::with_source(tool, options, source, sink, memory.interrupts());
-        shell.console.read_passwords_from(memory.clone());
+        shell.console.read_passwords_from(PasswordSource::Replay(memory.clone()));
         shell
     }
 

@@ -21,7 +21,7 @@ use kmu_hsm::user::LoginType;
 use kmu_hsm::{Session, Status};
 
 /// The user name for `--login` when `KMU_USER` isn't set.
-const DEFAULT_USER: &str = "example_user";
+pub const DEFAULT_USER: &str = "example_user";
 
 /// The credentials and status of a successful login.
 pub struct CompletedLogin {

@@ -6,7 +6,7 @@ pub mod approvals;
 mod base64;
 pub mod cloudhsm_cli;
 pub mod cloudhsm_mgmt_util;
-mod command_finder;
+pub(crate) mod command_finder;
 pub mod command_names;
 mod completion_source;
 pub mod environment_login;

@@ -7,7 +7,6 @@ mod commands_page;
 mod documents;
 mod error_check;
 mod examples;
-mod golden_loop;
 mod layers;
 mod manual;
 mod pages;

@@ -179,17 +179,20 @@ fn help_lists_every_option_within_100_columns() {
 fn help_starts_with_working_examples() {
     let help = stdout_of(&["--help"]);
     let screen: Vec<_> = help.lines().take(24).collect();
-    assert_eq!(screen[2], "Examples:");
-    for command in ["  replay ", "  man ", "  completions "] {
+    assert_eq!(screen[3], "Examples:");
+    for command in ["  test ", "  replay ", "  man ", "  completions "] {
         assert!(screen.iter().any(|line| line.starts_with(command)), "{command}: {help}");
     }
     let scratch = Scratch::new();
     std::fs::create_dir(scratch.path("bin")).unwrap();
     scratch.link("bin/kmu");
     scratch.write("script.txt", "listUsers\n");
+    scratch.create_private_dir("tests");
+    scratch.write("tests/users.kmu", "listUsers\n");
+    scratch.run(&["test", "--bless"], "").succeeded();
     let script = scratch.write("script.sh", "#!/bin/sh\ncloudhsm-cli user list\n");
     std::fs::set_permissions(script, PermissionsExt::from_mode(0o700)).unwrap();
-    for line in screen[3..].iter().take_while(|line| !line.is_empty()) {
+    for line in screen[4..].iter().take_while(|line| !line.is_empty()) {
         let (example, _) = line.trim().split_once("  ").unwrap();
         let script = format!("echo listUsers | {example}");
         let output = scratch.program("sh").args(["-c", &script]).output().unwrap();

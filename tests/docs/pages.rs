@@ -26,16 +26,17 @@ pages! {
     contributing: "docs/CONTRIBUTING.md";
     administration: "docs/guides/administration.md" => "needs openssl and jq";
     audit_log: "docs/guides/audit-log.md" => "needs jq";
-    ci: "docs/guides/ci.md";
+    ci_with_rustc: "docs/guides/golden-tests.md", "docs/guides/ci.md" => "needs bats, and access to the compiler";
     cloudhsm_cli: "docs/guides/cloudhsm-cli.md" => "needs openssl and jq";
     faults: "docs/guides/faults.md" => "needs jq";
-    golden_tests_with_rustc: "docs/guides/golden-tests.md" => "needs openssl and bats, and access to the compiler";
+    golden_tests: "docs/guides/golden-tests.md";
     install: "docs/guides/install.md" => "needs openssl and jq";
     migrating: "docs/guides/migrating.md" => "needs openssl and jq";
     own_scripts: "docs/guides/own-scripts.md" => "needs openssl";
     prompt: "docs/guides/prompt.md" => "needs openssl";
     quorum_tokens: "docs/guides/quorum-tokens.md" => "needs openssl";
     recipes: "docs/guides/recipes.md" => "needs openssl, libengine-pkcs11-openssl, osslsigncode, apksigner and java";
+    record_and_replay: "docs/guides/record-and-replay.md";
     scripts: "docs/guides/scripts.md" => "needs jq";
     shared_cluster: "docs/guides/shared-cluster.md" => "needs openssl";
     users: "docs/guides/users.md" => "needs openssl";
@@ -49,7 +50,6 @@ pages! {
     json: "docs/reference/json.md" => "needs jq";
     performance: "docs/reference/performance.md";
     profiles: "docs/reference/profiles.md";
-    recordings: "docs/reference/recordings.md";
     return_codes: "docs/reference/return-codes.md";
     shell_additions: "docs/reference/shell-additions.md";
 }

@@ -17,6 +17,7 @@ mod faults;
 mod file_io;
 mod fips_mode;
 mod global_options;
+mod golden;
 mod help;
 mod history;
 mod ineffective_settings;

@@ -19,5 +19,5 @@ openssl pkey -pubin -in public.pem -noout
 echo "- the script survives the failure of any request"
 kmu sweep --deny-warnings -- "$@"
 
-echo "- the runbook session replays"
-kmu replay --deny-warnings "$here/runbook.txt"
+echo "- the runbook gives the expected output"
+kmu test "$here/runbook.kmu"

@@ -30,6 +30,9 @@ pub fn object(report: &ReplayReport) -> String {
     if let Some(failure) = &report.script_failure {
         object["errors"] = json!([diagnostic(failure)]);
     }
+    if !report.failed_output.is_empty() {
+        object["output"] = report.failed_output.as_slice().into();
+    }
     if !report.session.is_empty() {
         object["session"] = report.session.as_str().into();
     }

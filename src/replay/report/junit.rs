@@ -147,7 +147,10 @@ fn test_suite(suite: &str, cases: &[TestCase]) -> String {
 fn first_problem_line(report: &ReplayReport) -> Option<usize> {
     match &report.status {
         ReplayStatus::Error(error) => error.line,
-        ReplayStatus::Different(differences) => Some(differences.first()?.line),
+        ReplayStatus::Different(differences) => match differences.first() {
+            Some(first) => Some(first.line),
+            None => report.script_failure.as_ref()?.line,
+        },
         ReplayStatus::Skipped if !report.is_denied() => None,
         _ => report.warnings.iter().find_map(|warning| warning.line),
     }

@@ -44,8 +44,12 @@ pub struct ReplayReport {
     pub status: ReplayStatus,
     pub warnings: Vec<Diagnostic>,
     pub hints: Vec<String>,
-    /// Why the script of `record --check` fails, whatever its output.
+    /// Why the script of `record --check` or `kmu test` fails, whatever its output.
     pub script_failure: Option<Diagnostic>,
+    /// The command that `script_failure` is about, and what it printed.
+    pub failed_output: Vec<String>,
+    /// Describes the differences, in place of their count.
+    pub summary: Option<String>,
     /// The transcript of the replayed session. Empty unless `--verbose` was given.
     pub session: String,
     pub duration: Duration,
@@ -71,6 +75,8 @@ impl ReplayReport {
             warnings: Vec::new(),
             hints: Vec::new(),
             script_failure: None,
+            failed_output: Vec::new(),
+            summary: None,
             session: String::new(),
             duration: Duration::ZERO,
             unused_faults: None,

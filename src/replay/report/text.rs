@@ -8,7 +8,7 @@ use similar::ChangeTag;
 use super::{ReplayReport, ReplayStatus};
 use crate::replay::diff::{Difference, DifferenceKind};
 use crate::replay::header::option_words;
-use crate::replay::{ReplayOptions, ReplayResult, Subcommand};
+use crate::replay::{Diagnostic, ReplayOptions, ReplayResult, Subcommand};
 use crate::session_options::SessionOptions;
 use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::output::escape::escape_controls;
@@ -77,32 +77,41 @@ fn status_line(report: &ReplayReport, style: TextStyle) -> String {
         ReplayStatus::Same => (GREEN, format!("ok    {name}")),
         ReplayStatus::Skipped => (YELLOW, format!("skip  {name}")),
         ReplayStatus::Rewritten(differences) => {
-            (YELLOW, format!("new   {name}: {}", count(differences)))
+            (YELLOW, format!("new   {name}: {}", reason(report, differences)))
         }
     };
     colored_line(&text, color, style)
 }
 
-/// Formats a recording's diffs, followed by any hints.
+/// Formats a recording's diffs or a failed command's output, followed by any hints.
 pub fn details(report: &ReplayReport, differences: &[Difference], style: TextStyle) -> String {
     let mut text = String::new();
     for difference in differences {
-        let number = difference.line;
         let title = match difference.kind {
             DifferenceKind::Output => &difference.title,
             DifferenceKind::Command => "the script differs",
             DifferenceKind::Setting => "the settings differ",
         };
-        let heading =
-            format!("--- {}, line {number}: {}", escape_controls(&report.name()), printable(title));
-        text += &colored_line(&heading, BOLD, style);
+        text += &heading(report, difference.line, title, style);
         text += &explained_diff(difference, style);
+    }
+
+    if let Some(Diagnostic { line: Some(number), .. }) = report.script_failure
+        && let Some((command, output)) = report.failed_output.split_first()
+    {
+        text += &heading(report, number, command, style);
+        text.extend(output.iter().map(|line| printable(line) + "\n"));
     }
 
     for hint in &report.hints {
         text += &hint_lines(hint, style);
     }
     text
+}
+
+fn heading(report: &ReplayReport, number: usize, title: &str, style: TextStyle) -> String {
+    let name = escape_controls(&report.name());
+    colored_line(&format!("--- {name}, line {number}: {}", printable(title)), BOLD, style)
 }
 
 /// Formats a command's diff, followed by the reasons why the command fails.
@@ -128,10 +137,13 @@ fn hint_lines(hint: &str, style: TextStyle) -> String {
     text
 }
 
-/// Says in one line why a file fails.
+/// Says in one line why a file fails, or how it was updated.
 pub fn reason(report: &ReplayReport, differences: &[Difference]) -> String {
-    match &report.script_failure {
-        Some(failure) => failure.to_string(),
+    if let Some(failure) = &report.script_failure {
+        return escape_controls(&failure.to_string());
+    }
+    match &report.summary {
+        Some(summary) => escape_controls(summary),
         None => count(differences),
     }
 }
@@ -213,7 +225,7 @@ pub fn summary(
 ) -> String {
     let mut text = String::new();
     if reports.len() > 1 {
-        text += &counts(reports);
+        text += &counts(reports, options.subcommand);
         let failed = reports.iter().filter(|report| report.result() != ReplayResult::Same);
         let names: String =
             failed.map(|report| format!("  {}\n", escape_controls(&report.name()))).collect();
@@ -226,7 +238,9 @@ pub fn summary(
     let files: Vec<_> = outdated.map(|report| argument(&report.file)).collect();
     if !files.is_empty() {
         match options.subcommand {
-            Subcommand::Replay => text += &bless_suggestion(&files, options, session),
+            Subcommand::Replay | Subcommand::Test => {
+                text += &bless_suggestion(&files, options, session)
+            }
             Subcommand::Check => text += RECORD_AGAIN,
         }
     }
@@ -251,7 +265,7 @@ fn bless_suggestion(files: &[String], options: &ReplayOptions, session: &Session
 }
 
 /// Formats the totals, such as "3 same, 1 different, 0 not replayed".
-fn counts(reports: &[ReplayReport]) -> String {
+fn counts(reports: &[ReplayReport], subcommand: Subcommand) -> String {
     let [mut same, mut different, mut errors, mut rewritten, mut skipped, mut denied] = [0; 6];
     for report in reports {
         match report.status {
@@ -264,9 +278,15 @@ fn counts(reports: &[ReplayReport]) -> String {
         }
     }
 
-    let mut text = format!("{same} same, {different} different, {errors} not replayed");
-    let optional_counts =
-        [(rewritten, "rewritten"), (skipped, "skipped"), (denied, "failed with warnings")];
+    let (mut text, optional_counts) = match subcommand {
+        Subcommand::Replay | Subcommand::Check => (
+            format!("{same} same, {different} different, {errors} not replayed"),
+            vec![(rewritten, "rewritten"), (skipped, "skipped"), (denied, "failed with warnings")],
+        ),
+        Subcommand::Test => {
+            (format!("{same} passed, {} failed", different + errors), vec![(rewritten, "blessed")])
+        }
+    };
     for (count, label) in optional_counts {
         if count > 0 {
             text += &format!(", {count} {label}");

@@ -60,6 +60,16 @@ impl LineSource {
     }
 }
 
+/// Where the answers to password prompts come from.
+#[derive(Clone)]
+pub enum PasswordSource {
+    /// The controlling terminal, if there is one.
+    User,
+    Replay(MemoryIo),
+    /// The session behaves as if there were no terminal.
+    Script,
+}
+
 pub struct ShellConsole {
     source: LineSource,
     sink: Box<dyn Write>,
@@ -74,8 +84,7 @@ pub struct ShellConsole {
     interrupts: Interrupts,
     /// The first error writing to `sink`. It ends the session.
     write_error: Option<io::Error>,
-    /// The source of answers to password prompts in a replay. If `None`, they come from the user.
-    memory: Option<MemoryIo>,
+    passwords: PasswordSource,
     recorder: Option<Recorder>,
 }
 
@@ -96,14 +105,13 @@ impl ShellConsole {
             counter: LineCounter::begin(presentation.verbosity),
             interrupts,
             write_error: None,
-            memory: None,
+            passwords: PasswordSource::User,
             recorder: None,
         }
     }
 
-    /// Reads passwords from `memory` instead of the terminal.
-    pub fn read_passwords_from(&mut self, memory: MemoryIo) {
-        self.memory = Some(memory);
+    pub fn read_passwords_from(&mut self, source: PasswordSource) {
+        self.passwords = source;
     }
 
     pub fn interrupts(&self) -> &Interrupts {
@@ -303,18 +311,24 @@ impl ShellConsole {
 
     /// Shows `question`, and reads the password from somewhere other than the session's input.
     fn ask_password_out_of_band(&mut self, question: &str) -> io::Result<Line> {
-        if let Some(memory) = self.memory.clone() {
-            // A replay supplies the password.
-            self.print(question);
-            return memory.password().ok_or_else(|| io::ErrorKind::NotFound.into());
+        match self.passwords.clone() {
+            PasswordSource::User => {
+                // The session isn't interactive, so ask at the controlling terminal.
+                self.record_output(question);
+                password::ask(question, self.presentation, &self.interrupts).map(Line::Text)
+            }
+            PasswordSource::Replay(memory) => {
+                self.print(question);
+                memory.password().ok_or_else(|| io::ErrorKind::NotFound.into())
+            }
+            PasswordSource::Script => {
+                self.warn("a test has no terminal; put the password in the command");
+                Err(io::ErrorKind::NotFound.into())
+            }
         }
-
-        // The session isn't interactive, so ask at the controlling terminal.
-        self.record_output(question);
-        password::ask(question, self.presentation, &self.interrupts).map(Line::Text)
     }
 
-    fn password_of(&self, line: io::Result<Line>) -> Result<Word, NoAnswer> {
+    fn password_of(&mut self, line: io::Result<Line>) -> Result<Word, NoAnswer> {
         let password = self.answer_of(line)?;
         if let Some(remark) = password_remark("the password", &password) {
             self.warn(&remark);
@@ -323,7 +337,7 @@ impl ShellConsole {
     }
 
     /// Converts the result of reading a line to the answer to a question.
-    fn answer_of(&self, line: io::Result<Line>) -> Result<Word, NoAnswer> {
+    fn answer_of(&mut self, line: io::Result<Line>) -> Result<Word, NoAnswer> {
         let reason = match line {
             Ok(Line::Text(text)) => return Ok(text),
             Ok(Line::Interrupted) => NoAnswer::Cancelled,
@@ -340,6 +354,7 @@ impl ShellConsole {
         if reason == NoAnswer::Cancelled && self.recorder.is_some() && !self.interrupts.pressed() {
             warn_of_replay(&INTERRUPTED);
         }
+        self.line.lacks_answer = true;
         Err(reason)
     }
 }
@@ -417,7 +432,12 @@ impl Console for ShellConsole {
     }
 
     fn ask_password(&mut self, question: &str) -> Result<Word, NoAnswer> {
-        if self.is_terminal() || self.memory.is_some() || password::has_terminal() {
+        let is_out_of_band = match self.passwords {
+            PasswordSource::User => self.is_terminal() || password::has_terminal(),
+            PasswordSource::Replay(_) => true,
+            PasswordSource::Script => false,
+        };
+        if is_out_of_band {
             return self.ask_hidden(question);
         }
         self.note_password_prompt();

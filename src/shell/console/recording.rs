@@ -6,7 +6,7 @@ use std::io;
 use super::{INTERRUPTED, LineSource, ShellConsole, masked_comment};
 use crate::shell::input::line::{self, Line};
 use crate::shell::input::words;
-use crate::shell::output::messages::{warn, warn_of_replay};
+use crate::shell::output::messages::warn;
 use crate::shell::presentation::Input;
 use crate::shell::recorder::Recorder;
 use crate::shell::recorder::recorded_files::NamedFile;
@@ -42,7 +42,7 @@ impl ShellConsole {
     pub fn record_end(&mut self, outcome: LineOutcome) -> io::Result<()> {
         let Some(recorder) = &mut self.recorder else { return Ok(()) };
         if self.interrupts.pressed() {
-            warn_of_replay(&INTERRUPTED);
+            recorder.warn_of_replay(INTERRUPTED);
         }
         recorder.end_command(outcome)
     }

@@ -56,6 +56,9 @@ impl Header {
 /// Writes a recording incrementally as the session runs.
 pub struct Recorder {
     file: RecordingFile,
+    /// Whether this is the transcript of a test. It is never replayed, so it needs no `# copy:`
+    /// lines, and no warnings about a replay.
+    is_transcript: bool,
     is_seeded: bool,
     /// Whether standard input is a terminal. If so, a recording in a new file is made replayable
     /// each time the shell waits for input, not just at the end of the session. See `note_idle`.
@@ -121,6 +124,18 @@ impl Recorder {
         Self::start(RecordingFile::in_memory(), Path::new("."), header, prompt)
     }
 
+    /// Starts the transcript of a session on a new, seeded cluster, in a directory of its own.
+    pub(super) fn for_transcript(prompt: &str) -> io::Result<Self> {
+        let replay = Replay {
+            is_new: true,
+            is_seeded: true,
+            created_handles: |_| Vec::new(),
+            has_varying_values: |_| false,
+        };
+        let header = Header { text: String::new(), sources: Vec::new(), replay };
+        Ok(Self { is_transcript: true, ..Self::in_memory(&header, prompt)? })
+    }
+
     fn start(
         file: RecordingFile,
         directory: &Path,
@@ -131,6 +146,7 @@ impl Recorder {
         let spacing = prompt.trim_end_matches(|character| character != '\n');
         let mut recorder = Self {
             file,
+            is_transcript: false,
             is_seeded: header.replay.is_seeded,
             is_typed: io::stdin().is_terminal(),
             spacing: spacing.to_owned(),
@@ -174,6 +190,12 @@ impl Recorder {
     /// an existing file.
     pub fn note_automatic_commands(&mut self) {
         self.has_commands = false;
+    }
+
+    pub(super) fn warn_of_replay(&self, reason: &str) {
+        if !self.is_transcript {
+            warn_of_replay(&reason);
+        }
     }
 
     pub fn print(&mut self, text: &str) {
@@ -283,13 +305,17 @@ impl Recorder {
 
         if matches!(self.line_state, Some(LineState::LeftOut)) {
             if has_run {
-                warn_of_replay(&"this command ran but wasn't recorded");
+                self.warn_of_replay("this command ran but wasn't recorded");
             }
             self.files.cancel();
             return Ok(());
         }
 
-        self.write_copy_lines()?;
+        if self.is_transcript {
+            self.files.note_written_files();
+        } else {
+            self.write_copy_lines()?;
+        }
         if has_run {
             self.inspections.note_created_keys(&self.pending_output);
         }
@@ -417,7 +443,7 @@ impl Recorder {
 
         self.line_state = Some(match inspection {
             Inspection::Keys(_) => LineState::Keys,
-            Inspection::Files(FileInspection::Ls) => LineState::Listing,
+            Inspection::Files(FileInspection::Ls) if !self.is_transcript => LineState::Listing,
             Inspection::Files(FileInspection::Cmp(one, other)) => {
                 LineState::Comparison([one.into(), other.into()])
             }

@@ -260,7 +260,7 @@ impl RecordedFiles {
 
     /// Remembers which files the command wrote. `write_tracker` logs each write as it happens, so
     /// this includes files that no argument names, such as the default `wrapped_key`.
-    fn note_written_files(&mut self) {
+    pub(super) fn note_written_files(&mut self) {
         let writes = write_tracker::finish();
         if self.system_error.is_none() {
             self.system_error = writes.system_error;
@@ -442,7 +442,7 @@ fn first_component(path: &Path) -> Option<String> {
 }
 
 /// Removes `.` from a relative path, so that `./a` and `a` are equal.
-fn normalized(path: &Path) -> PathBuf {
+pub(crate) fn normalized(path: &Path) -> PathBuf {
     path.components().filter(|part| *part != Component::CurDir).collect()
 }
 

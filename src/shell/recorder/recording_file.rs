@@ -29,7 +29,7 @@ enum Target {
     Replacement(NewFile),
     /// A device or a pipe. The whole recording is written to it when the session ends.
     Stream(File),
-    /// No file, for `record --check`.
+    /// No file, for `record --check` and `kmu test`.
     Memory,
 }
 

@@ -52,7 +52,7 @@ impl CloudhsmMgmtUtil {
         self.servers.is_connected
     }
 
-    pub(super) fn with_finder(self, finder: Option<CommandFinder>) -> Self {
+    pub(crate) fn with_finder(self, finder: Option<CommandFinder>) -> Self {
         Self { finder, ..self }
     }
 

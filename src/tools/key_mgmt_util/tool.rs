@@ -56,7 +56,7 @@ impl KeyMgmtUtil {
         Self { hints, ..self }
     }
 
-    pub(super) fn with_finder(self, finder: Option<CommandFinder>) -> Self {
+    pub(crate) fn with_finder(self, finder: Option<CommandFinder>) -> Self {
         Self { finder, ..self }
     }
 

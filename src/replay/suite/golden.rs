@@ -1,0 +1,109 @@
+//! Reads and writes golden files.
+
+use std::fmt;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use crate::files::write_file::{Readers, write_file};
+use crate::recording::{MAX_LENGTH, MAX_LINES};
+use crate::replay::{Diagnostic, cleanup};
+use kmu_cluster_setup::read_whole::read_whole;
+use kmu_cluster_setup::text::utf8;
+use zeroize::Zeroizing;
+
+pub const EXTENSION: &str = "golden";
+
+/// Tells kmu's golden files from those of other programs.
+pub const FIRST_LINE: &str = "# Written by kmu test --bless. Don't edit.";
+
+/// How many bytes of a file to read when looking for [`FIRST_LINE`].
+const HEAD_LENGTH: u64 = 1024;
+
+pub struct GoldenFile {
+    path: PathBuf,
+}
+
+impl GoldenFile {
+    pub fn of(script: &Path) -> Self {
+        Self { path: script.with_extension(EXTENSION) }
+    }
+
+    /// Returns the [`normalized`] text, or `None` if the file is missing.
+    pub fn read(&self) -> Result<Option<String>, Diagnostic> {
+        let bytes = match read_as_utf8(&self.path) {
+            Ok(bytes) => bytes,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+            Err(error) => {
+                return Err(Diagnostic::without_line(format!("can't read {self}: {error}")));
+            }
+        };
+
+        let text = String::from_utf8_lossy(&bytes);
+        if !text.is_empty() && !has_first_line(&text) {
+            return Err(Diagnostic::without_line(format!(
+                "{self} doesn't start with \"{FIRST_LINE}\"; restore that line, or rename the \
+                 script if the file belongs to another program"
+            )));
+        }
+        Ok(Some(normalized(&text)))
+    }
+
+    /// Rejects a link, because writing through it would change another file.
+    pub fn check_replaceable(&self) -> Result<(), Diagnostic> {
+        if self.path.is_symlink() {
+            return Err(Diagnostic::without_line(format!(
+                "{self} is out of date, but it is a link; bless the original test, or remove the link"
+            )));
+        }
+        Ok(())
+    }
+
+    pub fn write(&self, text: &str) -> Result<(), Diagnostic> {
+        self.check_replaceable()?;
+        // A fatal signal waits for this lock, so it can't leave a temporary file behind.
+        let _lock = cleanup::lock();
+        write_file(&self.path, text.as_bytes(), Readers::Unrestricted)
+            .map_err(|error| Diagnostic::without_line(format!("can't write {self}: {error}")))
+    }
+}
+
+impl fmt::Display for GoldenFile {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.path.display().fmt(formatter)
+    }
+}
+
+/// Whether `path` is a golden file that `kmu test` wrote.
+pub fn is_ours(path: &Path) -> io::Result<bool> {
+    if path.extension() != Some(EXTENSION.as_ref()) || !path.is_file() {
+        return Ok(false);
+    }
+    let mut head = Vec::new();
+    File::open(path)?.take(HEAD_LENGTH).read_to_end(&mut head)?;
+    Ok(has_first_line(&String::from_utf8_lossy(&utf8(&head))))
+}
+
+/// Removes what editors and Git may change: carriage returns, and the whitespace at the end of each
+/// line and of the text.
+pub fn normalized(text: &str) -> String {
+    text.trim_ascii_end().lines().flat_map(|line| [line.trim_ascii_end(), "\n"]).collect()
+}
+
+/// Reads a golden file or a script, with the encodings and size limits of a recording.
+pub fn read_as_utf8(path: &Path) -> io::Result<Zeroizing<Vec<u8>>> {
+    // Opening a named pipe would wait for a writer.
+    if !path.metadata()?.is_file() {
+        return Err(io::Error::other("it isn't a regular file"));
+    }
+
+    let bytes = utf8(&read_whole(File::open(path)?, MAX_LENGTH)?);
+    if bytes.trim_ascii_end().split(|byte| *byte == b'\n').count() > MAX_LINES {
+        return Err(io::Error::other(format!("it has more than {MAX_LINES} lines")));
+    }
+    Ok(bytes)
+}
+
+fn has_first_line(text: &str) -> bool {
+    text.lines().next().map(str::trim_ascii_end) == Some(FIRST_LINE)
+}

@@ -1,0 +1,131 @@
+//! `kmu test`: runs each `NAME.kmu` script, and compares its transcript with `NAME.golden`.
+//!
+//! A seed and the virtual clock make a run repeatable, so the comparison is of plain text, and the
+//! golden file is read only after the script has run. See docs/reference/test.md.
+
+mod diff;
+mod discovery;
+mod files;
+mod golden;
+mod options;
+mod run;
+mod script;
+mod verdict;
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::time::Instant;
+
+use super::report::{ReplayReport, ReplayStatus, ReportStyle, Reporter};
+use super::{Diagnostic, ReplayError, ReplayOptions, ReplayResult, Subcommand, current_dir};
+use crate::session_options::SessionOptions;
+use golden::GoldenFile;
+pub(crate) use options::SCRIPT_OPTIONS;
+use script::Script;
+use verdict::Stop;
+
+/// The arguments of `kmu test`.
+#[derive(Clone, Debug, PartialEq, Eq, clap::Args)]
+pub struct TestOptions {
+    /// Scripts, or directories to search for *.kmu files
+    #[arg(value_name = "PATH", default_value = "tests")]
+    paths: Vec<PathBuf>,
+
+    /// Write the golden files that are missing or differ
+    #[arg(long)]
+    bless: bool,
+
+    /// Don't list the tests that pass
+    #[arg(short, long)]
+    quiet: bool,
+
+    /// Write a JUnit XML report
+    #[arg(long, value_name = "FILE")]
+    junit: Option<PathBuf>,
+}
+
+impl TestOptions {
+    pub(crate) fn for_reports(&self) -> ReplayOptions {
+        ReplayOptions {
+            subcommand: Subcommand::Test,
+            quiet: self.quiet,
+            junit: self.junit.clone(),
+            ..ReplayOptions::default()
+        }
+    }
+}
+
+/// Runs the tests, and reports to `sink`. The current directory changes while a script runs.
+pub(crate) fn test(
+    options: &TestOptions,
+    style: ReportStyle,
+    sink: &mut dyn Write,
+) -> Result<ReplayResult, ReplayError> {
+    let start_dir = current_dir()?;
+    let report_options = ReplayOptions { style, ..options.for_reports() };
+    let session = SessionOptions::default();
+
+    let mut reporter = Reporter::new(&report_options, &session, sink);
+    for discovery::Found { path, error } in discovery::find(&options.paths) {
+        let start = Instant::now();
+        let mut report = ReplayReport::new(path, &report_options);
+        let result = match error {
+            Some(error) => Err(Stop::Error(error)),
+            None => test_one(&mut report, options, &start_dir),
+        };
+
+        report.status = match result {
+            Ok(status) => status,
+            Err(Stop::Error(error)) => ReplayStatus::Error(error),
+            Err(Stop::Failure { reason, output, hints }) => {
+                report.script_failure = Some(reason);
+                report.failed_output = output;
+                report.hints = hints;
+                ReplayStatus::Different(Vec::new())
+            }
+        };
+        report.duration = start.elapsed();
+        reporter.add(report).map_err(ReplayError::Output)?;
+    }
+    reporter.finish()
+}
+
+/// Runs the script `report.file`, and compares or updates its golden file.
+fn test_one(
+    report: &mut ReplayReport,
+    options: &TestOptions,
+    start_dir: &Path,
+) -> Result<ReplayStatus, Stop> {
+    let golden = GoldenFile::of(&report.file);
+    if !report.file.is_symlink() && matches!(report.file.try_exists(), Ok(false)) {
+        let reason = format!("the script is missing; restore it, or delete {golden}");
+        return Err(Stop::failure(Diagnostic::without_line(reason), Vec::new()));
+    }
+
+    let script = Script::read(&report.file)?;
+    let transcript = run::run(&script, &start_dir.join(&report.file), start_dir)?;
+    let new = golden::normalized(&transcript.text);
+    let old = golden.read()?;
+    if old.as_ref() == Some(&new) {
+        return Ok(ReplayStatus::Same);
+    }
+
+    // Warnings help to review a change. Once it is accepted, they would only be noise.
+    report.warnings = transcript.warnings;
+    let differences =
+        diff::differences(old.as_deref().unwrap_or_default(), &new, &transcript.script_lines);
+
+    if options.bless {
+        golden.write(&new)?;
+        let action = if old.is_some() { "updated" } else { "created" };
+        report.summary = Some(format!("{action} {golden}"));
+        return Ok(ReplayStatus::Rewritten(differences));
+    }
+
+    if old.is_none() {
+        report.summary = Some(format!("{golden} is missing"));
+    }
+    // Don't suggest `--bless` if it would refuse.
+    report.script_failure = golden.check_replaceable().err();
+    Ok(ReplayStatus::Different(differences))
+}

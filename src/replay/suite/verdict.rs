@@ -1,0 +1,124 @@
+//! Decides whether a command did what its script says.
+
+use std::io;
+
+use super::script::ScriptLine;
+use crate::recording::LineKind;
+use crate::replay::script_runner::FinishedLine;
+use crate::replay::{Diagnostic, ScriptTool};
+use crate::shell::Shell;
+use crate::shell::tool::LineOutcome;
+use crate::tools::question::Question;
+use kmu_hsm::return_code::ReturnCode;
+
+/// Why a test can neither pass nor be blessed.
+pub enum Stop {
+    /// The test can't be run or compared.
+    Error(Diagnostic),
+    /// The script didn't run as it says. `output` is the command at fault, and what it printed.
+    Failure { reason: Diagnostic, output: Vec<String>, hints: Vec<String> },
+}
+
+impl Stop {
+    pub fn failure(reason: Diagnostic, hints: Vec<String>) -> Self {
+        Self::Failure { reason, output: Vec::new(), hints }
+    }
+}
+
+impl From<Diagnostic> for Stop {
+    fn from(error: Diagnostic) -> Self {
+        Self::Error(error)
+    }
+}
+
+impl From<io::Error> for Stop {
+    fn from(error: io::Error) -> Self {
+        Self::Error(error.into())
+    }
+}
+
+/// Judges the `line` that `shell` has just run.
+pub fn judge(
+    line: &ScriptLine,
+    finished: &FinishedLine,
+    tool: &ScriptTool,
+    shell: &mut Shell,
+) -> Result<(), Stop> {
+    let mut hints = shell.explanation().reasons;
+    if let Some(omission) = shell.recorder()?.omission() {
+        let reason = format!("a golden file can't hold this line: {omission}");
+        return Err(Stop::failure(Diagnostic::at(line.number, reason), hints));
+    }
+
+    let is_unanswered = shell.recorder()?.has_lost_command || shell.current_line().lacks_answer;
+    let current = shell.current_line();
+    let has_failed = current.has_failed(finished.outcome);
+    // `cloudhsm_mgmt_util` asks what to do after a request has failed.
+    let awaits_recovery = is_unanswered
+        && matches!(tool, ScriptTool::MgmtUtil(..))
+        && matches!(finished.outcome, LineOutcome::Ran(code) if !code.is_success());
+    let recovery_advice =
+        format!("add the line A after it, to answer {:?}", Question::Recovery.prompt());
+    let marker_advice =
+        "if it should fail, put \"# fails: TEXT\" before it, where TEXT is part of its output";
+
+    if finished.outcome == LineOutcome::Ran(ReturnCode::NOT_LOGGED_IN) {
+        hints.push(String::from("to log in as the default user, start with \"# kmu: --login\""));
+    }
+    if !is_unanswered && let Some(requirement) = &current.unmet {
+        hints.push(requirement.clone());
+    }
+
+    let output = command_and_output(finished);
+    let problem = match &line.marker {
+        None if awaits_recovery => {
+            hints.push(format!("{marker_advice}, and {recovery_advice}"));
+            String::from("failed")
+        }
+        Some(_) if awaits_recovery => {
+            hints.push(recovery_advice);
+            String::from("leaves a question unanswered")
+        }
+        _ if is_unanswered => String::from("leaves a question unanswered"),
+        None if has_failed => {
+            hints.push(marker_advice.to_owned());
+            String::from("failed")
+        }
+        None => return Ok(()),
+        Some(_) if !has_failed => String::from("should fail, but succeeded"),
+        Some(marker) => {
+            // The command's own line doesn't count.
+            if output.iter().skip(1).any(|printed| printed.contains(&marker.text)) {
+                return Ok(());
+            }
+            format!("failed, but its output doesn't contain {:?}", marker.text)
+        }
+    };
+
+    let command = current.command.as_deref().unwrap_or("the command");
+    let reason = Diagnostic::at(line.number, format!("{command} {problem}"));
+    Err(Stop::Failure { reason, output: abridged(output, shell.explanation().usage_lines), hints })
+}
+
+/// Folds the `usage_lines` at the end of a command's output, and the middle of a long wait.
+fn abridged(mut output: Vec<String>, usage_lines: usize) -> Vec<String> {
+    /// How many lines are kept at each end.
+    const KEPT: usize = 30;
+
+    if usage_lines > 0 && usage_lines < output.len() {
+        output.truncate(output.len() - usage_lines);
+        output.push(format!("[{usage_lines} lines of usage text]"));
+    }
+    if output.len() > 3 * KEPT {
+        let middle = KEPT..output.len() - KEPT;
+        let note = format!("[{} more lines]", middle.len());
+        output.splice(middle, [note]);
+    }
+    output
+}
+
+/// Returns what a line added to the transcript, without the banner or spacing before its prompt.
+pub fn command_and_output(finished: &FinishedLine) -> Vec<String> {
+    let is_output = |line: &&String| matches!(LineKind::classify(line), LineKind::Output(_));
+    finished.recorded.iter().skip_while(is_output).cloned().collect()
+}

@@ -1,0 +1,140 @@
+//! Which files are tests, which are copied, and which `--bless` may write.
+
+use std::fs;
+use std::os::unix::fs::{MetadataExt, symlink};
+
+use super::{FIRST_LINE, ROOT, assert_rejected, bless, suite, test};
+
+#[test]
+fn missing_or_outside_file_is_rejected_even_if_a_failure_is_expected() {
+    for (line, message) in [
+        ("sign -f gone -k 7 -m 17 -out s", "line 4: can't read the input file \"gone\""),
+        ("$ cmp message gone", "can't read the input file \"gone\""),
+        ("approveToken -af incomplete", "can't read the input file \"gone\""),
+        ("approveToken -af escaping", "\"../outside\" is outside the test's directory"),
+        ("sign -f ../outside -k 7 -m 17 -out s", "is outside the test's directory"),
+        ("exportPubKey -k 6 -out a/../../b", "is outside the test's directory"),
+        ("exportPubKey -k 6 -out /dev/null", "is outside the test's directory"),
+        ("sign -f link -k 7 -m 17 -out s", "links to a file outside the script's directory"),
+        ("sign -f a.golden -k 7 -m 17 -out s", "is a golden file"),
+    ] {
+        let scratch = suite(format!("{ROOT}# fails: r\n{line}\n"));
+        scratch.write("tests/a.golden", FIRST_LINE);
+        scratch.write("tests/incomplete", "Token File Path = gone;\n");
+        scratch.write("tests/escaping", "Token File Path = ../outside;\n");
+        symlink(scratch.write("outside", "x"), scratch.path("tests/link")).unwrap();
+        assert_rejected(&scratch, 2, message);
+    }
+}
+
+#[test]
+fn input_is_copied_at_its_first_use_unless_it_was_an_output() {
+    let scratch = suite(format!(
+        "{ROOT}$ ls\n$ cmp message wrapped\nsign -f message -k 7 -m 17 -out message\n\
+         verify -f wrapped -s message -k 6 -m 17\nexportPubKey -k 6 -out new/folder/key\n\
+         # fails: not extractable\nwrapKey -k 7 -w 4 -out ./old\n\
+         # kmu:\n# fails: No such file\n$ cmp old old\n$ ls\n"
+    ));
+    scratch.write("tests/wrapped", "hello\n");
+    scratch.write("tests/old", "stale");
+
+    let golden = bless(&scratch);
+    assert!(golden.contains("$ ls\n$ cmp"), "{golden}");
+    assert!(golden.ends_with("$ ls\nmessage\nnew\nwrapped\n"), "{golden}");
+    assert_eq!(scratch.read("tests/message"), "hello\n");
+}
+
+#[test]
+fn each_script_runs_once_and_other_files_are_ignored() {
+    let scratch = suite(ROOT);
+    scratch.create_private_dir("tests/.hidden");
+    scratch.create_private_dir("tests/more");
+    for name in [".b.kmu", ".hidden/b.kmu", "other.golden"] {
+        scratch.write(&format!("tests/{name}"), "nonsense");
+    }
+    for (target, link) in
+        [("gone", ".#a.kmu"), ("gone", "x"), (".", "loop"), ("../a.kmu", "more/b.1.kmu")]
+    {
+        symlink(target, scratch.path("tests").join(link)).unwrap();
+    }
+    assert_eq!(bless(&scratch), scratch.read("tests/more/b.1.golden"));
+
+    let expected = "ok    tests/a.kmu\nok    tests/more/b.1.kmu\n2 passed, 0 failed\n";
+    assert_eq!(test(&scratch, &["tests/a.golden", "tests", "."]), (0, expected.into()));
+    for path in ["missing", "tests/message", "tests/other.golden", "tests/b.kmu"] {
+        assert_eq!(test(&scratch, &["tests", path]).0, 2, "{path}");
+    }
+}
+
+#[test]
+fn golden_file_without_its_script_fails_and_so_does_an_empty_directory() {
+    let scratch = suite(ROOT);
+    bless(&scratch);
+    fs::remove_file(scratch.path("tests/a.kmu")).unwrap();
+    assert_rejected(&scratch, 1, "the script is missing; restore it, or delete tests/a.golden");
+    fs::remove_file(scratch.path("tests/a.golden")).unwrap();
+    assert_rejected(&scratch, 2, "tests: no tests found");
+    scratch.write("tests/a.KMU", ROOT);
+    assert_rejected(&scratch, 2, "must end in lowercase .kmu");
+}
+
+#[test]
+fn bless_replaces_only_an_empty_file_or_its_own() {
+    let scratch = suite(ROOT);
+    for foreign in ["expected\n", "\n", &format!("{FIRST_LINE}.\n")] {
+        scratch.write("tests/a.golden", foreign);
+        assert_rejected(&scratch, 2, "tests/a.golden doesn't start with");
+    }
+    for own in [Vec::new(), [FIRST_LINE.as_bytes(), b"\n<<<<<<<\n\xff\0"].concat()] {
+        scratch.write("tests/a.golden", own);
+        assert_eq!(test(&scratch, &[]).0, 1);
+        bless(&scratch);
+    }
+}
+
+#[test]
+fn linked_golden_file_is_compared_but_never_written() {
+    let scratch = suite(ROOT);
+    let golden = bless(&scratch);
+    fs::remove_file(scratch.path("tests/a.golden")).unwrap();
+    symlink("../target", scratch.path("tests/a.golden")).unwrap();
+    assert_eq!(test(&scratch, &["--bless"]).0, 2);
+    assert!(!scratch.path("target").exists());
+
+    scratch.write("target", FIRST_LINE);
+    assert_eq!([test(&scratch, &[]).0, test(&scratch, &["--bless"]).0], [1, 2]);
+    assert_eq!(scratch.read("target"), FIRST_LINE);
+    scratch.write("target", golden);
+    assert_eq!(test(&scratch, &[]).0, 0);
+}
+
+#[test]
+fn encoding_line_endings_and_trailing_whitespace_may_differ() {
+    let script = format!("{ROOT}# fails: 0xa8\ndeleteKey -k 99\nfindKey -l é\n");
+    let scratch = suite(&script);
+    let golden = bless(&scratch);
+
+    let conversions: [fn(&str) -> Vec<u8>; 5] = [
+        |text| format!("\u{feff}{text}").replace('\n', "\r\n").into(),
+        |text| text.replace('\n', "\r").into(),
+        |text| (text.replace('\n', "  \n") + "\n\n").into(),
+        |text| text.trim_end().into(),
+        |text| format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect(),
+    ];
+    for convert in conversions {
+        scratch.write("tests/a.kmu", convert(&script));
+        let file = scratch.write("tests/a.golden", convert(&golden));
+        let inode = file.metadata().unwrap().ino();
+        assert_eq!(test(&scratch, &["--bless"]), (0, "ok    tests/a.kmu\n".into()));
+        assert_eq!(file.metadata().unwrap().ino(), inode);
+    }
+}
+
+#[test]
+fn oversized_script_or_golden_file_is_rejected() {
+    for name in ["tests/a.kmu", "tests/a.golden"] {
+        let scratch = suite(ROOT);
+        fs::File::create(scratch.path(name)).unwrap().set_len(17 << 20).unwrap();
+        assert_rejected(&scratch, 2, "it is longer than 16777216 bytes");
+    }
+}

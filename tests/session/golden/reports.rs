@@ -1,0 +1,120 @@
+//! What `kmu test` prints for people and for CI.
+
+use serde_json::{Value, json};
+
+use super::{ROOT, bless, suite, test};
+use crate::support::{Finished, Scratch};
+
+#[test]
+fn diff_shows_an_edit_with_its_effect_and_bless_prints_the_same() {
+    let scratch = suite(format!("{ROOT}\n$ keys\n"));
+    bless(&scratch);
+    scratch.write("tests/a.kmu", format!("{ROOT}\n$ keys\n").replace(" -nex", ""));
+
+    let diff = "\
+--- tests/a.kmu, line 2: Command:  genECCKeyPair -i 2 -l root
+    11  \x20
+    12 - Command:  genECCKeyPair -i 2 -l root -nex
+       + Command:  genECCKeyPair -i 2 -l root
+    13  \x20
+    14           Cfm3GenerateKeyPair returned: 0x00 : HSM Return: SUCCESS
+    15  \x20
+   ...
+--- tests/a.kmu, line 4: $ keys
+    22   $ keys
+    23   handle  class    type  size or curve  label  id  owner         shared with  extractable  storage  quorum
+    24   6       public   EC    prime256v1     root   -   example_user  -            yes          token    0
+    25 - 7       private  EC    prime256v1     root   -   example_user  -            no           token    0
+       + 7       private  EC    prime256v1     root   -   example_user  -            yes          token    0
+";
+    let failed = "FAIL  tests/a.kmu: 2 commands differ\n\
+                  To accept the new output: kmu test --bless tests/a.kmu\n";
+    assert_eq!(test(&scratch, &[]), (1, format!("{diff}{failed}")));
+    let updated = "new   tests/a.kmu: updated tests/a.golden\n";
+    assert_eq!(test(&scratch, &["--bless"]), (0, format!("{diff}{updated}")));
+}
+
+#[test]
+fn unexpected_failure_shows_its_output_the_hint_and_the_marker() {
+    let expected = "\
+--- tests/a.kmu, line 3: Command:  wrapKey -k @rot -w 4 -out w
+
+        Error: key to be wrapped (-k) is missing.
+
+
+[31 lines of usage text]
+hint  -k @rot: you have no key with this label; $ keys lists your keys
+hint  if it should fail, put \"# fails: TEXT\" before it, where TEXT is part of its output
+FAIL  tests/a.kmu: line 3: wrapKey failed
+";
+    let scratch = suite(format!("{ROOT}wrapKey -k @rot -w 4 -out w\n"));
+    assert_eq!(test(&scratch, &[]), (1, expected.into()));
+}
+
+#[test]
+fn long_output_of_a_failure_is_abridged() {
+    let command = "genSymKey -t 31 -s 32 -l a -min_srv 3 -timeout 60";
+    let (_, printed) =
+        test(&suite(format!("# kmu: --login --fault 'node 1 down'\n{command}")), &[]);
+    assert!(printed.contains(" more lines]\n") && printed.contains("Rolling back"), "{printed}");
+    assert_eq!(printed.lines().count(), 63);
+}
+
+#[test]
+fn warning_is_shown_until_the_test_is_blessed() {
+    let scratch = suite("# kmu: --login\ngenECCKeyPair -i 2 -l a -id -nex\n");
+    let warning = "kmu: tests/a.kmu, line 2: -nex is taken as the value of -id";
+    assert!(test(&scratch, &["--bless"]).1.starts_with(warning));
+    assert_eq!(test(&scratch, &[]), (0, "ok    tests/a.kmu\n".into()));
+}
+
+/// Four tests: one passes, one is invalid, one has a failing command, and one is new.
+fn mixed_suite() -> Scratch {
+    let scratch = suite(ROOT);
+    bless(&scratch);
+    scratch.write("tests/b.kmu", "\n#kmu:\n");
+    scratch.write("tests/c.kmu", "\n\n$ cmp message a.kmu\n");
+    scratch.write("tests/d.kmu", "$ ls\n");
+    scratch
+}
+
+#[test]
+fn bad_test_does_not_stop_the_others() {
+    let scratch = mixed_suite();
+    let (status, printed) = test(&scratch, &[]);
+    let end = "FAIL  tests/d.kmu: tests/d.golden is missing\n1 passed, 3 failed\n\
+               Failed:\n  tests/b.kmu\n  tests/c.kmu\n  tests/d.kmu\n\
+               To accept the new output: kmu test --bless tests/d.kmu\n";
+    assert!(status == 2 && printed.ends_with(end), "{printed}");
+
+    let (status, printed) = test(&scratch, &["--bless"]);
+    assert!(status == 2 && printed.contains("\n1 passed, 2 failed, 1 blessed\n"), "{printed}");
+}
+
+#[test]
+fn json_junit_and_annotations_name_the_line_of_the_script() {
+    let scratch = mixed_suite();
+    let mut command = scratch.command(&["test", "--output", "json", "--junit", "out/r.xml"]);
+    command.env("GITHUB_ACTIONS", "true").env("GITHUB_WORKSPACE", scratch.path(""));
+    let finished = Finished(command.output().unwrap());
+
+    let objects: Vec<Value> = finished.stdout().lines().map(|line| line.parse().unwrap()).collect();
+    let statuses: Vec<_> = objects.iter().map(|object| object["status"].clone()).collect();
+    assert_eq!(statuses, ["same", "error", "different", "different"]);
+    assert_eq!(objects[2]["errors"], json!([{"line": 3, "message": "$ cmp failed"}]));
+    assert_eq!(objects[2]["output"], json!(["$ cmp message a.kmu", "message a.kmu differ"]));
+    assert!(finished.stderr().contains("::error file=tests/c.kmu,line=3::$ cmp failed\n"));
+
+    let report = scratch.read("out/r.xml");
+    for part in [
+        r#"<testsuite name="kmu test" tests="4" failures="2" errors="1""#,
+        r#"file="tests/c.kmu" line="3""#,
+        "\nmessage a.kmu differ\n",
+        "+ $ ls\n",
+    ] {
+        assert!(report.contains(part), "{part}: {report}");
+    }
+
+    assert_eq!(test(&scratch, &["--junit", "out/r.xml", "--login"]).0, 2);
+    assert!(scratch.read("out/r.xml").contains("kmu test didn't finish"));
+}
