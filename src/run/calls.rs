@@ -154,7 +154,7 @@ impl Call {
     }
 
     /// The absolute paths of the files that the command names.
-    fn files(&self) -> impl Iterator<Item = &Path> {
+    pub fn files(&self) -> impl Iterator<Item = &Path> {
         self.arguments.iter().filter_map(|argument| match argument {
             Argument::File(_, path) => Some(Path::new(path)),
             _ => None,

@@ -474,6 +474,8 @@ fn output_of_an_earlier_run_hides_no_failure() {
     for (body, file) in [
         ("hsm getCaviumPrivKey -k 7 -out key", "key"),
         ("hsm getCert -s 4 -f key", "key"),
+        ("(must findKey) && echo a > t && mv t list; must sign -f list -k 7 -m 17 -out s", "list"),
+        ("(must findKey) && echo $$ > list; must sign -f list -k 7 -m 17 -out s", "list"),
         ("hsm exportPubKey -k 6 -out key; must sign -f key -k 7 -m 17 -out signature", "key"),
         ("mkdir -p out; cd out; hsm getAttribute -o 8 -a 512 -out ../out/key", "out/key"),
         (

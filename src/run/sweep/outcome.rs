@@ -13,7 +13,8 @@ pub struct RunOutcome {
     pub files: BTreeSet<PathBuf>,
     /// The copied files that have a new modification time.
     pub rewritten: BTreeSet<PathBuf>,
-    /// Those of `rewritten` that a tool's command names. The others may be logs or caches.
+    /// Those of `rewritten` that a tool's command names, except for inputs that were appended to.
+    /// The others may be logs or caches.
     pub rewritten_outputs: BTreeSet<PathBuf>,
 }
 

@@ -71,10 +71,14 @@ impl<'a> Workspace<'a> {
 
         let calls = self.cluster.calls(&self.directory)?;
         let rewritten = self.files.rewritten_files(&self.directory);
+        let named: BTreeSet<_> = calls.list.iter().flat_map(Call::files).collect();
+        let outputs: BTreeSet<_> = calls.list.iter().flat_map(Call::possible_outputs).collect();
         let mut rewritten_outputs = BTreeSet::new();
-        for file in calls.list.iter().flat_map(Call::possible_outputs) {
+        for file in named {
+            // An input that the program replaces can be stale too, but a log needn't grow.
             if let Ok(place) = file.strip_prefix(&self.directory)
                 && rewritten.contains(place)
+                && (outputs.contains(file) || !self.files.was_appended_to(place, &self.directory))
             {
                 rewritten_outputs.insert(place.to_owned());
             }

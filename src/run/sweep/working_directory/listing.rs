@@ -25,6 +25,13 @@ impl Template<'_> {
         }
         files
     }
+
+    /// Whether the copied file at `place` has only grown at its end in a run's `directory`.
+    pub fn was_appended_to(&self, place: &Path, directory: &Path) -> bool {
+        let Ok(old) = std::fs::read(self.path_of(place)) else { return false };
+        let Ok(new) = std::fs::read(directory.join(place)) else { return false };
+        new.len() > old.len() && new.starts_with(&old)
+    }
 }
 
 /// The relative paths of the files in `directory` and below it that aren't empty. Git's own files
