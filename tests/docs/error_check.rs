@@ -1,11 +1,12 @@
 //! Tests the `hsm` shell function, which readers copy from the manual into their own scripts.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 use kmu::tools::key_mgmt_util::language::ValueHint;
 
-use crate::documents::read;
+use crate::documents::{files, read};
 use crate::support::{Finished, Scratch, keys};
 
 const GUIDE: &str = "docs/guides/own-scripts.md";
@@ -102,6 +103,31 @@ fn script_stops_if_an_hsm_is_down_although_the_key_is_created() {
     let scratch = cluster("aws-3");
     assert_stops(&scratch, "genECCKeyPair -i 2 -l root", "node 1 down");
     assert!(scratch.run(&["cluster", "keys"], "").succeeded().contains("root"));
+}
+
+#[test]
+fn verdict_on_long_output_is_right_under_pipefail() {
+    for (line, status) in
+        [("findKey", 0), ("findKey -nonsense", 1), ("getCert -s 8 -f missing/f", 1)]
+    {
+        let scratch = cluster("aws-3");
+        let padded = r#"key_mgmt_util() { command key_mgmt_util "$@" && seq 50000; }"#;
+        let script = format!("{padded}\n{}hsm {line}", function_in(GUIDE));
+        let mut shell = scratch.program("bash");
+        shell.args(["-euo", "pipefail", "-c", &script]);
+        shell.env("HSM_USER", "example_user").env("HSM_PASSWORD", "example_pwd");
+        assert_eq!(Finished(shell.output().unwrap()).status(), status, "{line}");
+    }
+}
+
+/// `grep -q` exits at the first match, which can kill the writer and so fail the pipeline.
+#[test]
+fn no_script_pipes_into_a_quiet_grep() {
+    let pipe = regex::bytes::Regex::new(r"[^|]\|\s*grep( -\w+)* (-\w*q|--quiet)").unwrap();
+    for file in ["docs/", "packaging/", "src/"].into_iter().flat_map(files) {
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(&file);
+        assert!(path.is_symlink() || !pipe.is_match(&std::fs::read(path).unwrap()), "{file}");
+    }
 }
 
 fn check_session(profile: &str) {

@@ -18,11 +18,11 @@ hsm() {
         result=$(printf '%s\n' "$result" | sed -E -e '/^(Written to:|Attributes dumped into)/d' \
             -e '/^[[:blank:]]*(Exported|Wrapped|PEM|Private|Object|signature|result) .*written to/d') &&
         # The command must report a success, or give its answer.
-        echo "$result" | grep -Eq 'SUCCESS|file has (key|real)|FIPS state|CU has logged' &&
+        echo "$result" | grep -E 'SUCCESS|file has (key|real)|FIPS state|CU has logged' > /dev/null &&
         # Every return code must be zero, on every HSM.
-        ! echo "$result" | grep -Eiq ': 0x0*[1-9a-f]' &&
+        ! echo "$result" | grep -Ei ': 0x0*[1-9a-f]' > /dev/null &&
         # There must be no other error, such as a file that couldn't be written.
-        ! echo "$result" | grep -Eiq 'error|failed|\[fail|couldn.t|not a valid' &&
+        ! echo "$result" | grep -Ei 'error|failed|\[fail|couldn.t|not a valid' > /dev/null &&
         return
     printf '%s\n' "$output" "$1 failed" >&2
     exit 1
