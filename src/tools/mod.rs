@@ -21,6 +21,7 @@ pub mod passwords;
 pub mod question;
 pub mod start;
 pub mod untriggered;
+mod user_name;
 mod value_names;
 
 pub use start::configuration_directory;

@@ -312,3 +312,44 @@ fn all_invalid_values_are_reported_with_the_valid_choices() {
         assert!(!told.contains("hunter2"), "{told}");
     }
 }
+
+#[test]
+fn rejected_user_name_gets_the_rule() {
+    let hint = "kmu: line 2: invalid user name; use up to 31 letters, digits and underscores\n";
+    for (name, expected) in
+        [("a-b", hint), ("é", hint), (&"a".repeat(32), hint), (&"_".repeat(31), "")]
+    {
+        let script = format!("loginHSM CO admin admin_pwd\ncreateUser CU {name} password1\ny\n");
+        let finished = Scratch::new().run(&["--ephemeral", "cloudhsm_mgmt_util"], script);
+        assert_eq!((finished.status(), finished.stderr().as_str()), (0, expected));
+        assert_eq!(finished.stdout().contains("createUser failed"), expected == hint);
+    }
+}
+
+#[test]
+#[ignore = "needs xxd"]
+fn hexadecimal_key_file_gets_a_command_that_converts_it() {
+    let digits = "aB".repeat(16);
+    for text in [
+        digits.clone().into_bytes(),
+        format!("\u{feff}{digits}\r\n").into(),
+        ["ab"; 16].join(":").into(),
+        format!("\u{feff}{digits}\n").encode_utf16().flat_map(u16::to_le_bytes).collect(),
+    ] {
+        let scratch = Scratch::new();
+        scratch.write("my key", text);
+        scratch.write("key.bin", "kept");
+        let import = |file| {
+            scratch
+                .run(&["--ephemeral", "--login"], format!("imSymKey -t 31 -l a -w 4 -f '{file}'"))
+                .stderr()
+        };
+
+        let hints = import("my key");
+        let (cause, command) = hints.lines().next().unwrap().split_once(", run: ").unwrap();
+        assert!(cause.contains("my key looks like hexadecimal text"), "{hints}");
+        assert!(scratch.shell(command).status.success());
+        assert_eq!(std::fs::read(scratch.path("key-2.bin")).unwrap(), [0xab; 16]);
+        assert_eq!(import("key-2.bin"), "");
+    }
+}

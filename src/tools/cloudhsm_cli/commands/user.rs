@@ -9,8 +9,9 @@ use super::prelude::*;
 use super::registration::Registration;
 use super::replicate::ReplicateUser;
 use super::{NamedUser, Role};
+use crate::tools::user_name;
 use kmu_hsm::return_code::ReturnCode;
-use kmu_hsm::user::{LoginType, MAX_NAME_LENGTH, User, UserType};
+use kmu_hsm::user::{LoginType, User, UserType};
 use kmu_hsm::{Answer, Credentials, Status};
 
 #[derive(Subcommand)]
@@ -155,8 +156,8 @@ fn existing_roles(
     name: &str,
     role: Role,
 ) -> Result<Vec<Option<LoginType>>, Failure> {
-    if !is_valid_name(name) {
-        return Err(Failure::new("A username has up to 31 letters, digits and underscores."));
+    if !user_name::is_valid(name) {
+        return Err(Failure::new(format!("A username has {}.", user_name::RULE)));
     }
 
     let mut roles = Vec::new();
@@ -170,11 +171,6 @@ fn existing_roles(
         return Err(Status::local(ReturnCode::USER_EXISTS).into());
     }
     Ok(roles)
-}
-
-fn is_valid_name(name: &str) -> bool {
-    (1..=MAX_NAME_LENGTH).contains(&name.len())
-        && name.chars().all(|character| character.is_ascii_alphanumeric() || character == '_')
 }
 
 fn find_user<'a>(users: &'a [User], name: &str) -> Option<&'a User> {

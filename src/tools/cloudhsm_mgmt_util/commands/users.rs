@@ -3,6 +3,7 @@
 use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::commands::login::login_type;
 use crate::tools::cloudhsm_mgmt_util::second_factor::{self, SignedChallenge};
+use crate::tools::user_name;
 use kmu_hsm::Credentials;
 use kmu_hsm::user::{LoginType, UserType};
 
@@ -88,6 +89,10 @@ fn create(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
     let Some(credentials) = ask_for_credentials(context, words, &action) else {
         return LineOutcome::Refused;
     };
+    if !user_name::is_valid(name) {
+        // Say this first, because the HSM's error is followed by a question.
+        context.console.warn(&format!("invalid user name; use {}", user_name::RULE));
+    }
     context.send_to_each(|request| request.create_user(user_type, name, &credentials))
 }
 

@@ -9,6 +9,9 @@ use super::new_key_flags::{
     TIMEOUT, USERS,
 };
 use super::prelude::*;
+use crate::shell::Hint;
+use kmu_cluster_setup::suggestion::{quoted_path, unused_name};
+use kmu_cluster_setup::text::utf8;
 use kmu_hsm::Incoming;
 use kmu_hsm::information::FipsState;
 use kmu_hsm::key::KeyType;
@@ -61,7 +64,12 @@ pub static COMMAND: Command = Command {
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let key_type = arguments.required(&SYMMETRIC_KEY_TYPE)?;
-    let mut content = arguments.required(&FILE)?.content;
+    let file = arguments.required(&FILE)?;
+    if let Some(hint) = hexadecimal_hint(&file) {
+        context.console.advise(&hint);
+    }
+
+    let mut content = file.content;
     let is_single_des =
         key_type == u32::from(KeyType::Des3.number()) && content.len() == DES_KEY_LENGTH;
     if is_single_des && context.session.fips_state() == FipsState::Off {
@@ -76,4 +84,25 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         Err(code) => return Ok(code),
     };
     import(context, arguments, KeyOrigin::ImportSymmetric, incoming, wrapping_key, host_key)
+}
+
+/// Returns a hint if the file holds only hexadecimal digits, and too many to be chance. Such a file
+/// may still have a valid length: the 32 digits of an AES-128 key are taken for an AES-256 key.
+fn hexadecimal_hint(file: &FileContent) -> Option<Hint> {
+    let mut digits = utf8(&file.content);
+    digits.retain(|byte| !byte.is_ascii_whitespace() && *byte != b':');
+    if digits.len() < 2 * DES_KEY_LENGTH || !digits.iter().all(u8::is_ascii_hexdigit) {
+        return None;
+    }
+
+    let name = file.path.to_string_lossy();
+    let cause =
+        format!("{name} looks like hexadecimal text, but imSymKey takes its bytes as the key");
+    // `tr` drops separators, a byte-order mark and the NUL bytes of UTF-16.
+    let command = format!(
+        "(umask 077; LC_ALL=C tr -dc 0-9a-fA-F < {} | xxd -r -p > {})",
+        quoted_path(&name),
+        unused_name("key", "bin")
+    );
+    Some(Hint::with_command(format!("{cause}; to convert it, run"), command).with_cause(cause))
 }
