@@ -3,7 +3,7 @@
 use kmu_test_support::{LOGIN, keys, user_entry};
 use serde_json::json;
 
-use crate::{kmu, on_script, report, results, scratch_with, write_script};
+use crate::{CREDENTIALS, kmu, on_script, report, results, scratch_with, write_script};
 
 const ROTATE: &str = "exec > /dev/null
     hsm genECCKeyPair -i 2 -l v2
@@ -460,4 +460,31 @@ fn saved_report_with_the_old_advice_to_install_still_matches() {
         scratch.write(format, report.replace(advice, "sudo kmu install"));
         on_script(&scratch, "run", &["--output", format, "--expect", format]).succeeded();
     }
+}
+
+#[test]
+fn command_is_reported_and_echoed_wherever_cluster_id_appears() {
+    let scratch = scratch_with("");
+    let arguments = "--label a --key-length-bytes 32";
+    let expected = format!("key generate-symmetric aes --cluster-id cluster-1 {arguments}: ok");
+    for option in ["--cluster-id cluster-1", "--cluster-id=cluster-1"] {
+        for position in 0..=3 {
+            let mut words = vec!["key", "generate-symmetric", "aes", arguments];
+            words.insert(position, option);
+            let line = words.join(" ");
+
+            write_script(&scratch, &format!("{CREDENTIALS}\ncloudhsm-cli {line}"));
+            assert_eq!(results(&report(&scratch, &[])), [expected.as_str()]);
+            let echoed =
+                scratch.run(&["--ephemeral", "--echo", "cloudhsm-cli", "interactive"], &line);
+            assert!(echoed.stdout().starts_with(&format!("aws-cloudhsm > {line}\n")), "{line}");
+        }
+    }
+}
+
+#[test]
+fn rejected_command_is_reported_even_if_its_label_names_a_subcommand() {
+    let scratch = scratch_with("kmu findKey -l test --nonsense; :");
+    let results = results(&report(&scratch, &[]));
+    assert_eq!(results, ["findKey -l test --nonsense: rejected"]);
 }

@@ -15,6 +15,8 @@ struct Tool {
     arguments: &'static [&'static str],
     prompt: &'static str,
     history_file: &'static str,
+    /// The option that the history removes along with a password.
+    removed_option: &'static str,
     /// What replaces ` PASSWORD` in a well-formed command.
     in_place_of_password: &'static str,
     valid_commands: &'static [&'static str],
@@ -24,6 +26,7 @@ const KEY_MGMT_UTIL: Tool = Tool {
     arguments: &[],
     prompt: "Command:  ",
     history_file: "state/history",
+    removed_option: "",
     in_place_of_password: "",
     valid_commands: &[
         "loginHSM -u CU -s carol -p Hunter2xyz",
@@ -41,6 +44,7 @@ const MGMT_UTIL: Tool = Tool {
     arguments: &["cloudhsm_mgmt_util"],
     prompt: "aws-cloudhsm>",
     history_file: "state/history-cloudhsm_mgmt_util",
+    removed_option: "",
     in_place_of_password: " -hpswd",
     valid_commands: &[
         "loginHSM CU carol Hunter2xyz",
@@ -56,6 +60,7 @@ const CLI: Tool = Tool {
     arguments: &["cloudhsm-cli", "interactive"],
     prompt: "aws-cloudhsm > ",
     history_file: "state/history-cloudhsm-cli",
+    removed_option: " --password",
     in_place_of_password: "",
     valid_commands: &[
         "login --username carol --password Hunter2xyz --role admin",
@@ -141,8 +146,9 @@ fn check_mistyped_commands(tool: &Tool, seed: u64) {
         let recalled = tool.recall(pty);
 
         if recalled != typed {
-            let password = typed.split(' ').find(|word| !recalled.split(' ').any(|it| it == *word));
-            let password = format!(" {}", password.unwrap());
+            let password =
+                typed.split(' ').rfind(|word| !recalled.split(' ').any(|it| it == *word));
+            let password = format!("{} {}", tool.removed_option, password.unwrap());
             assert_eq!(recalled, typed.replace(&password, tool.in_place_of_password));
             assert!(!recalled.contains(PASSWORD), "{typed}");
             assert!(tool.run(pty, UP).contains("password: "), "{typed}");
@@ -189,11 +195,33 @@ fn login_recalled_from_history_prompts_for_the_password() {
         // The second round recalls the entry that the first one leaves.
         for _ in 0..2 {
             let mut pty = tool.open(&scratch, &[]);
+            // The banner may suggest a login with the default password.
+            let start = pty.output().len();
             pty.send(UP).send("\r").expect("Enter password: ");
             pty.send("example_pwd\r").expect(success);
-            assert!(!pty.output().contains("example_pwd\r\n\r"), "{}", pty.screen());
+            assert!(!pty.output()[start..].contains("example_pwd"), "{}", pty.screen());
         }
     }
+}
+
+#[test]
+fn mfa_can_be_appended_to_a_recalled_login() {
+    let scratch = Scratch::new();
+    let pty = &mut CLI.open(&scratch, &[]);
+    CLI.run(pty, "login --username admin --role admin --password wrong_pwd");
+    pty.send(UP).send(" mfa-token-sign --token t\r").expect("Enter password: ");
+}
+
+#[test]
+fn old_entry_with_a_bare_password_option_still_prompts() {
+    let scratch = Scratch::new();
+    CLI.run(&mut CLI.open(&scratch, &[]), "user list");
+    let entry = "login --username admin --password --role admin\n";
+    scratch.write(CLI.history_file, scratch.read(CLI.history_file) + entry);
+
+    let mut pty = CLI.open(&scratch, &[]);
+    pty.send(UP).send("\r").expect("Enter password: ");
+    pty.send("admin_pwd\r").expect("\"error_code\": 0");
 }
 
 #[test]

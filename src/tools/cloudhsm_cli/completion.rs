@@ -11,8 +11,9 @@ use crate::tools::completion_source::CompletionSource;
 pub fn next(words: &[Word], known: &CompletionSource) -> NextWord {
     let mut root = prompt_commands();
     root.build();
-    let (command, arguments) = command_of(&root, words);
-    NextWord { expected: expected_after(command, arguments, known), hint: None }
+    let CommandWords { command, early_options, arguments, .. } = command_of(&root, words);
+    let arguments = [&early_options, arguments].concat();
+    NextWord { expected: expected_after(command, &arguments, known), hint: None }
 }
 
 /// Returns what can follow the `arguments` that have been typed for `command`.
@@ -29,7 +30,7 @@ fn expected_after(command: &Command, arguments: &[Word], known: &CompletionSourc
         }
     }
 
-    if arguments.is_empty() {
+    if arguments.len() == cluster_id_length(arguments) {
         for subcommand in command.get_subcommands() {
             choices.push(Choice::new(subcommand.get_name(), ""));
         }
@@ -60,16 +61,43 @@ fn unused_options(command: &Command, arguments: &[Word]) -> Vec<Choice> {
         .collect()
 }
 
-/// Returns the deepest subcommand that `words` start with, and the remaining words.
-pub fn command_of<'c, 'w>(root: &'c Command, words: &'w [Word]) -> (&'c Command, &'w [Word]) {
-    let mut command = root;
-    for (at, word) in words.iter().enumerate() {
-        let Some(subcommand) = command.find_subcommand(word.as_str()) else {
-            return (command, &words[at..]);
-        };
-        command = subcommand;
+/// A line, split after the name of its command.
+pub struct CommandWords<'c, 'w> {
+    pub command: &'c Command,
+    /// Empty if the line names no command.
+    pub name: Vec<Word>,
+    /// The words of any `--cluster-id` that precedes the last word of the name.
+    pub early_options: Vec<Word>,
+    pub arguments: &'w [Word],
+}
+
+/// Finds the deepest subcommand that `words` start with, wherever `--cluster-id` appears.
+pub fn command_of<'c, 'w>(root: &'c Command, words: &'w [Word]) -> CommandWords<'c, 'w> {
+    let mut line = CommandWords {
+        command: root,
+        name: Vec::new(),
+        early_options: Vec::new(),
+        arguments: words,
+    };
+    loop {
+        let (options, rest) = line.arguments.split_at(cluster_id_length(line.arguments));
+        let Some((word, arguments)) = rest.split_first() else { return line };
+        let Some(subcommand) = line.command.find_subcommand(word.as_str()) else { return line };
+
+        line.command = subcommand;
+        line.name.push(word.clone());
+        line.early_options.extend_from_slice(options);
+        line.arguments = arguments;
     }
-    (command, &[])
+}
+
+/// Counts the leading words that set `--cluster-id`, the only global option.
+fn cluster_id_length(words: &[Word]) -> usize {
+    match words {
+        [option, value, ..] if option.as_str() == "--cluster-id" && !value.starts_with('-') => 2,
+        [option, ..] if option.starts_with("--cluster-id=") => 1,
+        _ => 0,
+    }
 }
 
 pub fn option_of<'c>(command: &'c Command, word: &str) -> Option<&'c Arg> {
@@ -150,5 +178,9 @@ mod tests {
         assert_eq!(complete("login --username alice --ro"), "--role ");
         assert_eq!(complete("login --username alice --role c"), "crypto-user ");
         assert_eq!(complete("login --username "), "alice ");
+        assert_eq!(complete("--cluster-id a ke"), "key ");
+        assert_eq!(complete("--cluster-id=a key del"), "delete ");
+        assert_eq!(complete("key --cluster-id a delete --fi"), "--filter ");
+        assert_eq!(complete("--cluster-id a key delete --cl"), "");
     }
 }

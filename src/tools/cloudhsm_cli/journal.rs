@@ -3,7 +3,7 @@
 use clap::{Arg, Command, ValueHint};
 
 use super::commands::prompt_commands;
-use super::completion::{command_of, option_of, takes_several};
+use super::completion::{CommandWords, command_of, option_of, takes_several};
 use super::secrecy::secrecy;
 use crate::shell::input::words::Word;
 use crate::shell::journal::{self, Replaced, ValueKind};
@@ -19,8 +19,9 @@ const DATA_FILTERS: [&str; 3] = ["attr.check-value=", "attr.ec-point=", "attr.mo
 pub fn arguments(words: &[Word]) -> Vec<Argument> {
     let mut root = prompt_commands();
     root.build();
-    let (command, _) = command_of(&root, words);
-    let words = split_inline_values(command, words);
+    let CommandWords { command, name, early_options, arguments } = command_of(&root, words);
+    // Reports and sweeps expect a command to start with its name.
+    let words = split_inline_values(command, &[&name, &early_options, arguments].concat());
 
     let replacements = find_replacements(command, &words);
     journal::arguments(&words, secrecy(&words), &replacements)

@@ -20,7 +20,7 @@ mod quorum_file;
 pub(super) mod response;
 pub mod run;
 mod second_factor;
-mod secrecy;
+pub mod secrecy;
 mod synopsis;
 pub mod tool;
 mod usage_errors;

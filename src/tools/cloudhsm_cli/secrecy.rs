@@ -3,7 +3,7 @@
 use clap::{Arg, Command};
 
 use super::commands::prompt_commands;
-use super::completion::{command_of, option_of, takes_several};
+use super::completion::{CommandWords, command_of, option_of, takes_several};
 use crate::shell::input::filters::rejoin_quoted_filters;
 use crate::shell::input::secrets::{HistoryEntry, Secrecy};
 use crate::shell::input::words::{Word, asks_for_help};
@@ -21,13 +21,14 @@ const NAMES: [&str; 2] = ["username", "share-crypto-users"];
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let mut root = prompt_commands();
     root.build();
-    let (command, arguments) = command_of(&root, words);
-    let name_word_count = words.len() - arguments.len();
-    if name_word_count == 0 {
+    let CommandWords { command, name, arguments, .. } = command_of(&root, words);
+    if name.is_empty() {
         return None;
     }
 
-    let mut classes = vec![Secrecy::Plain; name_word_count];
+    let leading = &words[..words.len() - arguments.len()];
+    let mut classes: Vec<_> =
+        leading.iter().map(|word| Secrecy::suspect_if(runs_into_password(word))).collect();
     classes.extend(argument_secrecy(command, arguments));
 
     let takes_password = command.get_arguments().any(is_secret);
@@ -93,7 +94,7 @@ fn inline_option_secrecy(preceding_words: &[Word], option: &str, value: &str) ->
     Some(Secrecy::suspect_if(!are_both_plain))
 }
 
-/// Decides how the history keeps a line. A valid command loses the value of its `--password`,
+/// Decides how the history keeps a line. A valid command loses its `--password` and the value,
 /// unless it is a login with MFA.
 pub fn history_entry(words: &[Word]) -> HistoryEntry {
     let Ok(matches) = prompt_commands().try_get_matches_from(rejoin_quoted_filters(words)) else {
@@ -108,7 +109,7 @@ pub fn history_entry(words: &[Word]) -> HistoryEntry {
         }
         let mut entry = words.to_vec();
         entry.remove(password_at);
-        if asking_for_password(entry.clone()).is_some() { Some(entry) } else { None }
+        asking_for_password(entry)
     })
 }
 
@@ -127,9 +128,7 @@ fn valid_command_secrecy(words: &[Word]) -> Vec<Secrecy> {
         if SECRET.contains(&option) && !value.is_empty() {
             classes.push(Secrecy::Secret);
         } else {
-            // The name may be `user:password`, or run into `--password` if a space is missing.
-            let may_hold_password = value.contains(':') || value.contains(PASSWORD_OPTION);
-            classes.push(Secrecy::suspect_if(NAMES.contains(&option) && may_hold_password));
+            classes.push(Secrecy::suspect_if(may_hold_password(option, value)));
         }
     }
 
@@ -143,7 +142,7 @@ pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
     let at = words.iter().position(|word| word.as_str() == PASSWORD_OPTION)?;
     let has_value = words.get(at + 1).is_some_and(|next| !next.starts_with("--"));
     let root = prompt_commands();
-    let (command, _) = command_of(&root, &words);
+    let command = command_of(&root, &words).command;
     if has_value || option_of(command, PASSWORD_OPTION).is_none() {
         return None;
     }
@@ -155,8 +154,7 @@ pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
 /// Whether `words` start with a command that has an option for a password.
 fn takes_password(words: &[Word]) -> bool {
     let root = prompt_commands();
-    let (command, _) = command_of(&root, words);
-    command.get_arguments().any(is_secret)
+    command_of(&root, words).command.get_arguments().any(is_secret)
 }
 
 fn is_secret(option: &Arg) -> bool {
@@ -179,11 +177,21 @@ fn value_secrecy(word: &str, option: Option<&Arg>) -> Secrecy {
     }
 }
 
-/// Returns true if `word` is a plausible value for `option`. Rejects a user name that contains a
-/// colon, because it may be `user:password`.
+/// Whether the `value` of the option `name` may include a password, as in `user:password`.
+fn may_hold_password(name: &str, value: &str) -> bool {
+    let is_odd_user =
+        NAMES.contains(&name) && (value.contains(':') || value.contains(PASSWORD_OPTION));
+    is_odd_user || runs_into_password(value)
+}
+
+/// Whether a missing space has joined a value with an option such as `--password=…`.
+fn runs_into_password(value: &str) -> bool {
+    SECRET.iter().any(|name| value.contains(&format!("--{name}=")))
+}
+
+/// Returns true if `word` is a plausible value for `option`, and holds no password.
 fn is_value(option: &Arg, word: &str) -> bool {
-    let is_name = option.get_long().is_some_and(|name| NAMES.contains(&name));
-    if is_name && word.contains(':') {
+    if may_hold_password(option.get_long().unwrap_or_default(), word) {
         return false;
     }
 
@@ -210,11 +218,14 @@ mod tests {
             "login --password secret --username=a --role=admin",
             "user change-password --username a --role admin --deregister-mfa --password secret",
             "cluster activate --password secret",
+            "--cluster-id a login --username a --role admin --password secret",
+            "user --cluster-id=a create --username a --role admin --password secret",
         ] {
-            let saved = split(&line.replace(" secret", "")).unwrap();
+            // Old history files have the option without its value.
+            let old_entry = split(&line.replace(" secret", "")).unwrap();
             let run = split(&line.replace(" --password secret", "")).unwrap();
-            assert_eq!(asking_for_password(saved.clone()), Some(run), "{line}");
-            assert_eq!(history_entry(&split(line).unwrap()), HistoryEntry::WithoutPassword(saved));
+            assert_eq!(asking_for_password(old_entry), Some(run.clone()), "{line}");
+            assert_eq!(history_entry(&split(line).unwrap()), HistoryEntry::WithoutPassword(run));
         }
     }
 
@@ -239,7 +250,12 @@ mod tests {
             "login --password secret --username a --role admin mfa-token-sign --token t",
             "login --username a --role admin --password secret mfa-token-sign --token t",
             "user change-mfa token-sign --username a --role admin --deregister --change-password x",
-            "--cluster-id a login --username a --role admin --password secret",
+            "--cluster-id a--password=secret login --username a --role admin",
+            "--cluster-id --password=secret login",
+            "login --username=a--password=secret",
+            "login --username a--passwordsecret",
+            "user create --username a --role admin --approval f--password=secret",
+            "user change-mfa token-sign --username a--change-password=secret",
             "login --username a --password secret",
             "login --username a --role admin --password secret -h",
             "login --username a secret",

@@ -1,7 +1,7 @@
 //! Summarizes a command's options, for a help text that is taller than the terminal.
 
 use super::commands::prompt_commands;
-use super::completion::command_of;
+use super::completion::{CommandWords, command_of};
 use crate::shell::input::words::{self, Word};
 use crate::shell::output::synopsis::{FlagSyntax, Synopsis};
 
@@ -10,8 +10,7 @@ use crate::shell::output::synopsis::{FlagSyntax, Synopsis};
 pub fn synopsis(words: &[Word]) -> Synopsis {
     let words: Vec<_> = words.iter().filter(|word| word.as_str() != "help").cloned().collect();
     let root = prompt_commands();
-    let (command, arguments) = command_of(&root, &words);
-    let name = &words[..words.len() - arguments.len()];
+    let CommandWords { command, name, .. } = command_of(&root, &words);
 
     let mut flags = Vec::new();
     // The options of a required group are alternatives, such as `--data-path` and `--data`.
@@ -43,5 +42,5 @@ pub fn synopsis(words: &[Word]) -> Synopsis {
         let is_optional = !option.is_required_set();
         flags.push(FlagSyntax { name: format!("--{long_name}"), placeholder, is_optional });
     }
-    Synopsis { command: words::join(name).to_string(), flags }
+    Synopsis { command: words::join(&name).to_string(), flags }
 }

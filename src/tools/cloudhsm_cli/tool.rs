@@ -256,9 +256,8 @@ impl Tool for CloudhsmCli {
 
     fn command_name(&self, words: &[Word]) -> Option<String> {
         let words = [self.pending.as_slice(), words].concat();
-        let (_, options) = completion::command_of(&prompt_commands(), &words);
-        let name = &words[..words.len() - options.len()];
-        if name.is_empty() { None } else { Some(words::join(name).to_string()) }
+        let name = completion::command_of(&prompt_commands(), &words).name;
+        if name.is_empty() { None } else { Some(words::join(&name).to_string()) }
     }
 
     fn history_entry(&self, words: &[Word]) -> HistoryEntry {

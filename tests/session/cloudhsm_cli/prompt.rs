@@ -74,9 +74,7 @@ fn multiline_command_is_one_history_entry_without_its_password() {
     pty.send("\r").expect("\"label\": \"a b\"").enter("quit").wait();
     assert_eq!(
         cluster.scratch.read(".local/share/kmu/history-cloudhsm-cli"),
-        format!(
-            "#V2\nlogin --username example_user --password --role crypto-user\n{whole}\nquit\n"
-        )
+        format!("#V2\nlogin --username example_user --role crypto-user\n{whole}\nquit\n")
     );
 }
 

@@ -2,7 +2,7 @@
 
 use kmu::shell::input::secrets::HistoryEntry;
 use kmu::shell::input::words;
-use kmu::tools::{cloudhsm_mgmt_util, key_mgmt_util};
+use kmu::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 
 use super::{record, replayed};
 use crate::support::Scratch;
@@ -41,6 +41,26 @@ fn lines(seed: u64) -> Vec<String> {
     (0..repetitions(300)).map(line).collect()
 }
 
+/// Generates `cloudhsm-cli` commands with their options in any order, and a space or the role missing.
+fn cli_lines() -> Vec<String> {
+    let mut rng = Rng::new(3);
+    let mut lines = Vec::new();
+    for _ in 0..repetitions(300) {
+        let mut options =
+            vec![("username", "carol"), ("password", MARK), ("role", "admin"), ("cluster-id", "a")];
+        options.truncate(2 + rng.below(3) as usize);
+        options.sort_by_cached_key(|_| rng.next());
+
+        let mut line = (*rng.pick(&["login", "user create", "--cluster-id a login"])).to_owned();
+        for (name, value) in options {
+            let space = rng.pick(&[" ", " ", " ", "", "\t"]);
+            line += &format!("{space}--{name}{}{value}", rng.pick(&[" ", "="]));
+        }
+        lines.push(line);
+    }
+    lines
+}
+
 #[track_caller]
 fn assert_unmarked(text: &str) {
     assert_eq!(Vec::from_iter(text.lines().filter(|line| line.contains(MARK))), [""; 0]);
@@ -61,11 +81,12 @@ fn no_password_reaches_a_recording() {
 #[test]
 fn no_password_reaches_the_history_file() {
     let mut saved = Vec::new();
-    for line in (10..20).flat_map(lines) {
+    for line in (10..20).flat_map(lines).chain(cli_lines()) {
         let Ok(typed) = words::split(&line) else { continue };
         for entry in [
             key_mgmt_util::secrets::history_entry(&typed),
             cloudhsm_mgmt_util::secrets::history_entry(&typed),
+            cloudhsm_cli::secrecy::history_entry(&typed),
         ] {
             match entry {
                 HistoryEntry::Saved => saved.push(line.clone()),
@@ -75,6 +96,7 @@ fn no_password_reaches_the_history_file() {
         }
     }
     assert!(saved.len() > 10, "{saved:?}");
+    assert!(saved.iter().any(|line| line.starts_with("user create ")), "{saved:?}");
     assert_unmarked(&saved.join("\n"));
 }
 
