@@ -64,3 +64,31 @@ fn command_that_is_read_as_an_attribute_value_causes_a_warning() {
     let finished = Scratch::new().run(&["--ephemeral", "--strict"], lines);
     assert!(finished.status() == 1 && finished.stderr().contains(WARNING), "{}", finished.stderr());
 }
+
+#[test]
+fn command_in_place_of_the_signed_file_fails_a_check_but_a_file_name_does_not() {
+    for (answer, is_command) in [
+        ("listUsers", true),
+        ("deleteUser CU bob", true),
+        ("lsitUsers", true),
+        ("aws-cloudhsm>quit", true),
+        ("info", false),
+        ("missing.json", false),
+        ("signed", false),
+        ("", false),
+    ] {
+        let scratch = Scratch::new();
+        let script = format!("{OFFICER}\ncreateUser CO carol password1 -2fa info\ny\n{answer}\n");
+        let record = |option| {
+            scratch.run(&["--ephemeral", "record", option, "g.txt", "cloudhsm_mgmt_util"], &script)
+        };
+
+        let recorded = record("--force");
+        assert_eq!(
+            (recorded.status(), recorded.stderr().contains(WARNING)),
+            (0, is_command),
+            "{answer}"
+        );
+        assert_eq!(record("--check").status(), i32::from(is_command), "{answer}");
+    }
+}

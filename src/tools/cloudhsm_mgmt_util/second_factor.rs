@@ -10,6 +10,7 @@ use super::context::Context;
 use super::read_file::read_bytes;
 use super::servers::Servers;
 use crate::files::write_file::{Readers, write_file};
+use crate::recording::prompt;
 use crate::shell::input::secrets::recorded_answer;
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::warn_of_replay;
@@ -70,9 +71,21 @@ pub fn sign(context: &mut Context<'_>, file: &Word) -> Option<SignedChallenge> {
         Ok(challenge) => Some(challenge),
         Err(error) => {
             context.reject_with_secret(&error.describe(signed_file), &error.describe(masked_name));
+            if is_command(&answer, context) {
+                Question::SignedFile
+                    .report_lost_command(&answer, context.nearest_name, context.console);
+            }
             None
         }
     }
+}
+
+/// Whether the `answer` is a command, rather than the name of a file that may be missing.
+fn is_command(answer: &str, context: &Context<'_>) -> bool {
+    let line = prompt::after_mgmt_util(answer).unwrap_or(answer);
+    let Some(name) = line.split_whitespace().next() else { return false };
+    let is_file = Path::new(answer).exists() || name.contains(['.', '/']);
+    !is_file && (context.nearest_name)(name).is_some()
 }
 
 /// Builds the JSON document in which the user fills in the signatures and the public key.
