@@ -20,14 +20,20 @@ use kmu_cluster_setup::text::utf8;
 /// The file may itself be a pipe, so it is read only once.
 pub fn open(file: &Path) -> Result<PipeReader, Error> {
     let script = File::open(file).and_then(|file| read_whole(file, MAX_FILE_LENGTH));
-    let script = script.map_err(Error::in_file(file))?;
+    let mut script = utf8(&script.map_err(Error::in_file(file))?);
 
-    let text = Zeroizing::new(String::from_utf8_lossy(&utf8(&script)).into_owned());
-    if let Some(line) = early_exit(&text) {
-        warn(&format_args!(
-            "{}: the commands after line {line} don't run, because it exits; remove that line",
-            file.display()
-        ));
+    let text = Zeroizing::new(String::from_utf8_lossy(&script).into_owned());
+    if let Some(Exit { line, is_early }) = first_exit(&text) {
+        // Drop the rest, or the shell would warn too, without naming the file.
+        let length =
+            script.split_inclusive(|byte| *byte == b'\n').take(line).map(<[u8]>::len).sum();
+        script.truncate(length);
+        if is_early {
+            warn(&format_args!(
+                "{}: the commands after line {line} don't run, because it exits; remove that line",
+                file.display()
+            ));
+        }
     }
 
     let (reader, mut writer) = io::pipe()?;
@@ -36,9 +42,14 @@ pub fn open(file: &Path) -> Result<PipeReader, Error> {
     Ok(reader)
 }
 
-/// The number of the first line that exits, if other commands follow it.
-fn early_exit(script: &str) -> Option<usize> {
-    let mut first_exit = None;
+struct Exit {
+    line: usize,
+    /// Whether other commands follow it.
+    is_early: bool,
+}
+
+fn first_exit(script: &str) -> Option<Exit> {
+    let mut exit = None;
     for (index, line) in script.lines().map(str::trim).enumerate() {
         let command = after_key_mgmt_util(line).unwrap_or(line);
         let Some(name) = command.split_whitespace().next() else { continue };
@@ -47,10 +58,10 @@ fn early_exit(script: &str) -> Option<usize> {
         }
 
         if commands::is_exit(name) {
-            first_exit.get_or_insert(index + 1);
-        } else if first_exit.is_some() {
-            return first_exit;
+            exit.get_or_insert(Exit { line: index + 1, is_early: false });
+        } else if let Some(exit) = &mut exit {
+            exit.is_early = true;
         }
     }
-    None
+    exit
 }

@@ -60,6 +60,9 @@ use signals::interrupt::Interrupts;
 use terminal::Terminal;
 use tool::{Console, LineOutcome, Notice, Tool};
 
+const CONTINUES_AFTER_EXIT: &str =
+    "the input continues after the session's end, and the rest wasn't run";
+
 pub struct Shell {
     tool: Box<dyn Tool>,
     console: ShellConsole,
@@ -270,6 +273,13 @@ impl Shell {
             }
             self.warn_of_unmet(outcome);
             if outcome == LineOutcome::Exit {
+                // A recording gives its own warning.
+                if self.options.strict
+                    && self.console.recorder().is_none()
+                    && self.console.has_unread_command()
+                {
+                    self.console.warn(CONTINUES_AFTER_EXIT);
+                }
                 break;
             }
         }

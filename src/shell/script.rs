@@ -9,7 +9,7 @@ use std::process::Command;
 use super::input::line::{self, Line, LineRead};
 use super::input::words::{self, Word};
 use super::tool::{Console, LineOutcome, Notice};
-use super::{Ended, Shell, StandardOutput, journal, pasted};
+use super::{CONTINUES_AFTER_EXIT, Ended, Shell, StandardOutput, journal, pasted};
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_cluster_setup::text::Utf8;
@@ -40,6 +40,9 @@ impl Shell {
                 break;
             }
             if outcome == LineOutcome::Exit {
+                if self.options.strict && has_unread_command(&mut input, file) {
+                    self.console.warn(CONTINUES_AFTER_EXIT);
+                }
                 break;
             }
         }
@@ -134,4 +137,10 @@ impl Shell {
         }
         Ok(LineOutcome::Failed)
     }
+}
+
+/// Whether the script `file` has commands left. A pipe isn't read any further, because that could
+/// wait.
+fn has_unread_command(input: &mut BufReader<Utf8<File>>, file: &Path) -> bool {
+    if file.is_file() { line::has_command(input) } else { line::has_command(input.buffer()) }
 }

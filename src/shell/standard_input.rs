@@ -87,6 +87,16 @@ impl<R: Read> Read for WipingReader<R> {
     }
 }
 
+/// Reads standard input, but ends instead of waiting for more.
+pub struct ArrivedInput<'a, R>(pub &'a mut WipingReader<R>);
+
+impl<R: Read> Read for ArrivedInput<'_, R> {
+    fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
+        let Self(reader) = self;
+        if reader.start < reader.end || is_ready() { reader.read(target) } else { Ok(0) }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -2,7 +2,8 @@
 //! echoing of commands, and warnings about likely typos.
 
 use std::fs::File;
-use std::process::Command;
+use std::io::Write;
+use std::process::{Command, Stdio};
 
 use crate::support::pty::Pty;
 use crate::support::{LOGIN, Scratch};
@@ -164,5 +165,39 @@ fn tab_that_hides_a_flag_gets_a_warning_in_every_tool() {
         let finished = scratch.run(&arguments.split_whitespace().collect::<Vec<_>>(), line);
         let problem = "has a tab that hides the flag after it; use a space instead";
         assert_eq!(finished.stderr(), format!("kmu: line 1: {subject} {problem}\n"));
+    }
+}
+
+#[test]
+fn strict_mode_warns_of_commands_after_exit() {
+    let warning =
+        "kmu: line 1: the input continues after the session's end, and the rest wasn't run\n";
+    let scratch = Scratch::new();
+    for mode in
+        [&[][..], &["cloudhsm_mgmt_util"], &["cloudhsm-cli", "interactive"], &["scriptfile", "s"]]
+    {
+        for (options, rest, expected) in [
+            (&["--strict"][..], "\n# Next.\nhelp\n", warning),
+            (&["--strict"], "help", warning),
+            (&["--strict"], "\n  # Done.\n", ""),
+            (&[], "help\n", ""),
+        ] {
+            let script = format!("exit\n{rest}");
+            scratch.write("s", &script);
+            let finished = scratch.run(&[&["--ephemeral"], options, mode].concat(), script);
+            assert_eq!((finished.status(), finished.stderr().as_str()), (0, expected), "{mode:?}");
+        }
+    }
+}
+
+#[test]
+fn strict_mode_does_not_wait_for_input_after_exit() {
+    let scratch = Scratch::new();
+    // The unfinished comment is longer than kmu's buffer.
+    for rest in [String::new(), "#".repeat(10_000)] {
+        let mut child = scratch.spawn(&["--ephemeral", "--strict"], Stdio::null());
+        let mut open_input = child.stdin.take().unwrap();
+        open_input.write_all(format!("exit\n{rest}").as_bytes()).unwrap();
+        assert!(child.wait().unwrap().success());
     }
 }

@@ -24,7 +24,7 @@ use super::pasted::{has_two_prompts, without_prompt};
 use super::presentation::{Echo, Input, Presentation, Verbosity};
 use super::recorder::Recorder;
 use super::signals::interrupt::Interrupts;
-use super::standard_input::{self, WipingReader};
+use super::standard_input::{self, ArrivedInput, WipingReader};
 use super::terminal::Terminal;
 use super::terminal::password;
 use super::terminal::typed_input::TypedInput;
@@ -226,6 +226,14 @@ impl ShellConsole {
             LineSource::Terminal(_) | LineSource::Typed(_) => false,
             LineSource::Piped(input) => input.has_waiting_line() || standard_input::is_ready(),
         }
+    }
+
+    /// Whether a script has more than empty lines and comments left. Doesn't wait for input,
+    /// because the writer may be waiting for kmu to exit.
+    pub fn has_unread_command(&mut self) -> bool {
+        let LineSource::Piped(input) = &mut self.source else { return false };
+        self.presentation.input == Input::Script
+            && line::has_command(WipingReader::new(ArrivedInput(input)))
     }
 
     /// Returns and clears the first write error, if any.

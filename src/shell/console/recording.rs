@@ -4,10 +4,9 @@
 use std::io;
 
 use super::{INTERRUPTED, LineSource, ShellConsole, masked_comment};
-use crate::shell::input::line::{self, Line};
+use crate::shell::CONTINUES_AFTER_EXIT;
 use crate::shell::input::words;
 use crate::shell::output::messages::warn;
-use crate::shell::presentation::Input;
 use crate::shell::recorder::Recorder;
 use crate::shell::recorder::recorded_files::NamedFile;
 use crate::shell::tool::{FileArgument, LineOutcome, Tool};
@@ -70,30 +69,9 @@ impl ShellConsole {
         recorder.finish(&tool.prompt())?;
 
         if self.has_unread_command() {
-            warn(
-                &"the input continues after the session's end, and the rest wasn't run or recorded",
-            );
+            warn(&format_args!("{CONTINUES_AFTER_EXIT} or recorded"));
         }
         Ok(())
-    }
-
-    /// Whether a script has more than empty lines and comments left. Doesn't wait for input,
-    /// because the writer may be waiting for kmu to exit.
-    fn has_unread_command(&mut self) -> bool {
-        if self.presentation.input != Input::Script {
-            return false;
-        }
-
-        while self.has_waiting_input() {
-            let LineSource::Piped(input) = &mut self.source else { return false };
-            let Ok(read) = line::read(input) else { return false };
-            match read.line {
-                Line::Text(text) if text.trim().is_empty() || words::is_comment(&text) => {}
-                Line::Text(_) | Line::Unreadable(_) => return true,
-                Line::Interrupted | Line::End => return false,
-            }
-        }
-        false
     }
 }
 

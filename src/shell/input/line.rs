@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead};
 
-use super::words::Word;
+use super::words::{Word, is_comment};
 
 /// The maximum line length in bytes. The real client's limit is 1400, but long moduli and file
 /// names need more.
@@ -66,6 +66,22 @@ pub fn read(input: &mut impl BufRead) -> io::Result<LineRead> {
     }
 
     Ok(LineRead { has_lone_return: line.has_lone_return, line: line.finish() })
+}
+
+/// Whether `input` has more than empty lines and comments.
+pub(crate) fn has_command(input: impl BufRead) -> bool {
+    /// Ends the search in an endless stream of comments.
+    const MAX_SEARCHED_BYTES: u64 = 1 << 20;
+
+    let mut input = input.take(MAX_SEARCHED_BYTES);
+    while let Ok(LineRead { line, .. }) = read(&mut input) {
+        match line {
+            Line::Text(text) if text.trim().is_empty() || is_comment(&text) => {}
+            Line::Text(_) | Line::Unreadable(_) => return true,
+            Line::Interrupted | Line::End => break,
+        }
+    }
+    false
 }
 
 pub fn from_bytes(bytes: Vec<u8>) -> Line {
