@@ -1,8 +1,10 @@
 //! Warns about the injected faults that a replay never triggered.
 
+use std::collections::BTreeMap;
+
 use super::Diagnostic;
 use crate::tools::start::unused_fault_warning;
-use crate::tools::untriggered::untriggered;
+use crate::tools::untriggered::{Stage, has_outage_begun, untriggered};
 use kmu_hsm::Cluster;
 use kmu_hsm::clock::Milliseconds;
 use kmu_hsm::settings::Node;
@@ -24,8 +26,8 @@ pub struct InjectedFaults {
 pub struct UntriggeredFaults {
     /// One warning for each fault that was never triggered.
     pub warnings: Vec<Diagnostic>,
-    /// The indexes of the `--fault` options that were never triggered.
-    pub unused_options: Vec<usize>,
+    /// The `--fault` options that are still pending, by index.
+    pub unused_options: BTreeMap<usize, Stage>,
 }
 
 impl InjectedFaults {
@@ -38,7 +40,7 @@ impl InjectedFaults {
     ) -> UntriggeredFaults {
         let mut nodes = nodes.to_vec();
         for node in &mut nodes {
-            if node.down_after.is_none_or(|start| start <= elapsed) {
+            if has_outage_begun(node, elapsed) {
                 node.up_after = None;
             }
         }
@@ -57,23 +59,32 @@ impl InjectedFaults {
         let (untriggered_indexes, cluster_file_faults) =
             untriggered(&all_faults, cluster.unused_faults(), nodes, elapsed);
 
-        let advice = "was never triggered; correct it or remove it";
         let mut result = UntriggeredFaults::default();
-        for index in untriggered_indexes {
+        for (index, stage) in untriggered_indexes {
             // The shared faults come last, and aren't reported.
             let Some(fault) = self.faults.get(index) else { continue };
             if let Some(line) = self.lines[index] {
-                result.warnings.push(Diagnostic::at(line, format!("the fault {fault:?} {advice}")));
+                let reason = format!("the fault {fault:?} {}", with_advice(stage));
+                result.warnings.push(Diagnostic::at(line, reason));
             } else {
                 // A fault without a line in the recording came from a `--fault` option.
-                result.unused_options.push(index);
-                result.warnings.push(Diagnostic::without_line(unused_fault_warning(fault)));
+                result.unused_options.insert(index, stage);
+                result.warnings.push(Diagnostic::without_line(unused_fault_warning(fault, stage)));
             }
         }
         for fault in cluster_file_faults {
-            let reason = format!("the cluster file's {fault} {advice}");
+            let stage = fault.stage(nodes, elapsed);
+            let reason = format!("the cluster file's {fault} {}", with_advice(stage));
             result.warnings.push(Diagnostic { line: self.cluster_line, reason });
         }
         result
     }
+}
+
+fn with_advice(stage: Stage) -> String {
+    let advice = match stage {
+        Stage::NotTriggered => "correct it or remove it",
+        Stage::OutageBegun => "lower up_after, or take the node down without it",
+    };
+    format!("{}; {advice}", stage.text())
 }

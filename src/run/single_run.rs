@@ -11,6 +11,7 @@ use super::{Error, RunOptions, Scenario, Status, expected, explanation, report_f
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::presentation::Format;
 use crate::shell::warn;
+use crate::tools::untriggered::Stage;
 
 struct FinishedRun {
     report: Report,
@@ -117,7 +118,9 @@ impl FinishedRun {
 
     /// Compares the report with the `expected` one from `file`, and returns kmu's exit status.
     fn compare(&self, file: &Path, expected: &str) -> Status {
-        if self.text == expected {
+        // Older reports describe an unfinished outage as never triggered.
+        let old_wording = self.text.replace(Stage::OutageBegun.text(), Stage::NotTriggered.text());
+        if self.text == expected || old_wording == expected {
             return Status::SUCCESS;
         }
 

@@ -19,11 +19,12 @@ pub fn warnings(scenario: &Scenario, progress: &Progress) -> Vec<String> {
         untriggered(&lines, unused, &settings.nodes, progress.elapsed());
 
     let mut warnings = Vec::new();
-    for index in line_indexes {
-        warnings.push(format!("the fault {:?} was never triggered", lines[index]));
+    for (index, stage) in line_indexes {
+        warnings.push(format!("the fault {:?} {}", lines[index], stage.text()));
     }
     for fault in in_cluster_file {
-        warnings.push(format!("the cluster file's {fault} was never triggered"));
+        let stage = fault.stage(&settings.nodes, progress.elapsed());
+        warnings.push(format!("the cluster file's {fault} {}", stage.text()));
     }
     warnings
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::environment_login::user_name;
 use super::greeting::{LoginSyntax, greeting};
-use super::untriggered::untriggered;
+use super::untriggered::{Stage, untriggered};
 use crate::files;
 use crate::shell::output::messages::report_error;
 use crate::shell::recorder::Header;
@@ -90,8 +90,10 @@ impl Start {
         let elapsed = 0;
         let (unused_indexes, _from_files) =
             untriggered(&self.cluster.faults, cluster.unused_faults(), &nodes, elapsed);
-        for index in &unused_indexes {
-            self.shell.presentation.warn(&unused_fault_warning(&self.cluster.faults[*index]));
+        for (index, stage) in &unused_indexes {
+            self.shell
+                .presentation
+                .warn(&unused_fault_warning(&self.cluster.faults[*index], *stage));
         }
 
         match ended {
@@ -114,9 +116,9 @@ impl Start {
     }
 }
 
-/// The warning about a `--fault` that no request has triggered.
-pub fn unused_fault_warning(line: &str) -> String {
-    format!("--fault {line:?} was never triggered")
+/// The warning about a `--fault` that hasn't had its full effect.
+pub fn unused_fault_warning(line: &str, stage: Stage) -> String {
+    format!("--fault {line:?} {}", stage.text())
 }
 
 /// Opens a session for a Client SDK 3 tool. These tools don't support mutual TLS.

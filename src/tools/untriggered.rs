@@ -1,7 +1,6 @@
 //! Finds the injected faults that were never triggered.
 
-use std::collections::BTreeSet;
-
+use std::collections::BTreeMap;
 use std::fmt;
 
 use super::find_target;
@@ -19,19 +18,50 @@ pub enum Pending {
     Timer(NodeId, Milliseconds),
 }
 
+/// How far a pending fault got.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Stage {
+    NotTriggered,
+    /// The node went down, but its `up_after` wasn't reached.
+    OutageBegun,
+}
+
+impl Stage {
+    /// Completes a sentence whose subject is the fault.
+    pub fn text(self) -> &'static str {
+        match self {
+            Self::NotTriggered => "was never triggered",
+            Self::OutageBegun => "is unfinished: the outage began, but didn't end",
+        }
+    }
+}
+
+impl Pending {
+    pub fn stage(&self, nodes: &[Node], elapsed: Milliseconds) -> Stage {
+        let Self::Timer(id, _) = self else { return Stage::NotTriggered };
+        let has_begun = nodes.iter().any(|node| node.id == *id && has_outage_begun(node, elapsed));
+        if has_begun { Stage::OutageBegun } else { Stage::NotTriggered }
+    }
+}
+
+/// Whether a `node` with a timer has gone down after `elapsed` milliseconds.
+pub fn has_outage_begun(node: &Node, elapsed: Milliseconds) -> bool {
+    node.down_after.is_none_or(|start| start <= elapsed)
+}
+
 /// Finds the faults that were never triggered in a run of `elapsed` milliseconds on `nodes`, in
 /// which no request triggered the `unused` ones.
 ///
-/// Returns the indexes of the fault `lines` that describe them, in ascending order, and those that
+/// Returns the index and stage of each of the fault `lines` that describes one, and the faults that
 /// no line describes.
 pub fn untriggered(
     lines: &[String],
     unused: Vec<Fault>,
     nodes: &[Node],
     elapsed: Milliseconds,
-) -> (Vec<usize>, Vec<Pending>) {
+) -> (BTreeMap<usize, Stage>, Vec<Pending>) {
     let mut unclaimed_faults = pending(unused, nodes, elapsed);
-    let mut line_indexes = BTreeSet::new();
+    let mut stages = BTreeMap::new();
 
     // Each line claims the pending faults that it describes. If the same fault is given twice, the
     // earlier one is triggered first, so search from the end to report the later one.
@@ -39,11 +69,11 @@ pub fn untriggered(
         for fault in described_by(line, nodes, elapsed) {
             if let Some(position) = unclaimed_faults.iter().position(|other| *other == fault) {
                 unclaimed_faults.remove(position);
-                line_indexes.insert(line_index);
+                stages.insert(line_index, fault.stage(nodes, elapsed));
             }
         }
     }
-    (line_indexes.into_iter().collect(), unclaimed_faults)
+    (stages, unclaimed_faults)
 }
 
 /// Lists `faults`, and the timers of `nodes` that are still running after `elapsed` milliseconds.

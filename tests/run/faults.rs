@@ -97,3 +97,17 @@ fn clock_variable_skips_waits_outside_a_run() {
     let output = command(&scratch, &arguments).env("KMU_CLOCK", "virtual").output().unwrap();
     assert!(Finished(output).succeeded().contains("Rolling back"));
 }
+
+#[test]
+fn unfinished_outage_is_described_as_such_and_matches_an_older_report() {
+    let scratch = scratch_with("hsm findKey");
+    let fault = "--fault=node 1 up_after 900000";
+    on_script(&scratch, "run", &[fault, "--report", "new"]).succeeded();
+    let wording = "is unfinished: the outage began, but didn't end";
+    assert!(scratch.read("new").contains(wording));
+
+    scratch.write("old", scratch.read("new").replace(wording, "was never triggered"));
+    for saved in ["old", "new"] {
+        on_script(&scratch, "run", &[fault, "--expect", saved]).succeeded();
+    }
+}

@@ -106,6 +106,7 @@ fn run_and_compare(
 
     let commands = inputs::compare_commands(&recording, &plan, &run);
     let mut differences = inputs::compare_settings(&plan, &run.plan);
+    report.has_other_options = !differences.is_empty() || commands.lacks_login;
     if differences.is_empty() {
         let results = compare_output(&plan, &run, commands.same_steps);
         differences = diff::differences(&recording, &plan, &results);

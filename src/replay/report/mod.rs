@@ -6,6 +6,7 @@ mod junit;
 pub mod junit_file;
 pub mod text;
 
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -18,6 +19,7 @@ use crate::shell::output::color;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::{report_error, without_passwords};
 use crate::shell::output::{workflow_commands, wrap};
+use crate::tools::untriggered::Stage;
 use text::TextStyle;
 
 /// The format of the results on standard output.
@@ -48,13 +50,15 @@ pub struct ReplayReport {
     pub script_failure: Option<Diagnostic>,
     /// The command that `script_failure` is about, and what it printed.
     pub failed_output: Vec<String>,
+    /// Whether `record --check` lacks the recording's options, which recording again would drop.
+    pub has_other_options: bool,
     /// Describes the differences, in place of their count.
     pub summary: Option<String>,
     /// The transcript of the replayed session. Empty unless `--verbose` was given.
     pub session: String,
     pub duration: Duration,
-    /// The indexes of the `--fault` options that weren't triggered; `None` if no session ran.
-    unused_faults: Option<Vec<usize>>,
+    /// The `--fault` options that are still pending, by index; `None` if no session ran.
+    unused_faults: Option<BTreeMap<usize, Stage>>,
     denies_warnings: bool,
 }
 
@@ -76,6 +80,7 @@ impl ReplayReport {
             hints: Vec::new(),
             script_failure: None,
             failed_output: Vec::new(),
+            has_other_options: false,
             summary: None,
             session: String::new(),
             duration: Duration::ZERO,
@@ -123,6 +128,9 @@ impl ReplayReport {
     /// Whether saving the new output may fix a failure. An unchanged script would fail again.
     fn is_outdated(&self) -> bool {
         let ReplayStatus::Different(differences) = &self.status else { return false };
+        if self.has_other_options {
+            return false;
+        }
         self.script_failure.is_none()
             || differences.iter().any(|difference| difference.kind != DifferenceKind::Output)
     }
@@ -216,8 +224,17 @@ impl<'a> Reporter<'a> {
 
         let mut errors = Vec::new();
         for (index, fault) in self.session.fault.iter().enumerate() {
-            if unused_per_session.iter().all(|unused| unused.contains(&index)) {
-                errors.push(format!("no recording triggered --fault {fault:?} (--strict)"));
+            let stages: Vec<_> = unused_per_session
+                .iter()
+                .filter_map(|unused| unused.get(&index).copied())
+                .collect();
+            if stages.len() == unused_per_session.len() {
+                let verb = if stages.contains(&Stage::OutageBegun) {
+                    "reached the end of"
+                } else {
+                    "triggered"
+                };
+                errors.push(format!("no recording {verb} --fault {fault:?} (--strict)"));
             }
         }
         errors

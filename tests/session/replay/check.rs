@@ -409,6 +409,21 @@ fn outage_satisfies_strict_once_it_has_begun() {
         } else {
             assert!(failed(&scratch, options, SCRIPT).contains("never triggered"), "{fault}");
         }
-        assert!(scratch.run(&["replay", "g.txt"], "").stderr().contains("never triggered"));
+
+        let replayed = scratch.run(&["replay", "--deny-warnings", "g.txt"], "");
+        let warning =
+            if has_begun { "the outage began, but didn't end" } else { "never triggered" };
+        assert!(replayed.status() == 1 && replayed.stderr().contains(warning), "{fault}");
     }
+}
+
+#[test]
+fn recording_again_is_not_suggested_if_it_would_drop_an_option() {
+    let options = ["--login", "--fault=findKey: code 0xbc", "--seed=1", "--profile=aws-3"];
+    let scratch = recorded(&options, "findKey\n");
+    for dropped in options {
+        let rest: Vec<_> = options.into_iter().filter(|option| *option != dropped).collect();
+        assert!(!failed(&scratch, &rest, "findKey -l a\n").contains("--force"), "{dropped}");
+    }
+    assert!(failed(&scratch, &options, "findKey -l a\n").ends_with(RECORD_AGAIN));
 }
