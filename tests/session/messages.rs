@@ -333,6 +333,7 @@ fn hexadecimal_key_file_gets_a_command_that_converts_it() {
     for text in [
         digits.clone().into_bytes(),
         format!("\u{feff}{digits}\r\n").into(),
+        format!("0x{digits}\n").into(),
         ["ab"; 16].join(":").into(),
         format!("\u{feff}{digits}\n").encode_utf16().flat_map(u16::to_le_bytes).collect(),
     ] {

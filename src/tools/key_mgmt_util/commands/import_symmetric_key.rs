@@ -91,6 +91,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
 fn hexadecimal_hint(file: &FileContent) -> Option<Hint> {
     let mut digits = utf8(&file.content);
     digits.retain(|byte| !byte.is_ascii_whitespace() && *byte != b':');
+    let digits = digits.strip_prefix(b"0x").unwrap_or(&digits);
     if digits.len() < 2 * DES_KEY_LENGTH || !digits.iter().all(u8::is_ascii_hexdigit) {
         return None;
     }
@@ -100,9 +101,10 @@ fn hexadecimal_hint(file: &FileContent) -> Option<Hint> {
         format!("{name} looks like hexadecimal text, but imSymKey takes its bytes as the key");
     // `tr` drops separators, a byte-order mark and the NUL bytes of UTF-16.
     let command = format!(
-        "(umask 077; LC_ALL=C tr -dc 0-9a-fA-F < {} | xxd -r -p > {})",
+        "(umask 077; LC_ALL=C tr -dc 0-9a-fA-Fx < {} | sed s/0x// | xxd -r -p > {})",
         quoted_path(&name),
         unused_name("key", "bin")
     );
-    Some(Hint::with_command(format!("{cause}; to convert it, run"), command).with_cause(cause))
+    let hint = Hint::with_command(format!("{cause}; to convert it, run"), command);
+    Some(hint.with_cause(format!("{cause}; convert it with xxd -r -p")))
 }
