@@ -14,7 +14,7 @@ use clap::{Arg, Command, CommandFactory, FromArgMatches};
 
 use super::mode::{self, MODES, NAME};
 use super::own_options::{self, Split, UnknownOptions};
-use super::{Cli, rejection};
+use super::{Cli, TEST, rejection};
 use crate::run;
 use crate::shell::inspect;
 use crate::shell::output::messages::{exit_with, exit_with_status};
@@ -24,8 +24,6 @@ use kmu_cluster_setup::{Profile, environment};
 
 /// The subcommands whose last arguments are another program's command line.
 const TAKES_PROGRAM: [&str; 2] = ["run", "sweep"];
-
-const TEST: &str = "test";
 
 impl Cli {
     /// Parses the process's arguments, or exits after printing the help, the version or a usage

@@ -33,6 +33,9 @@ use mode::RunMode;
 /// kmu's version number. In a release build, the commit hash follows in parentheses, if known.
 const VERSION: &str = env!("KMU_VERSION");
 
+/// The name of the subcommand that runs golden tests.
+const TEST: &str = "test";
+
 /// A clap help template that puts the examples before the commands, and fits `-h` on one screen.
 const HELP_TEMPLATE: &str =
     "{about}\n{usage-heading} {usage}\n\n{before-help}{all-args}{after-help}";

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use clap::CommandFactory;
 
-use super::Cli;
 use super::mode::{self, MODES};
+use super::{Cli, TEST};
 use crate::shell::input::words::{Word, asks_for_help};
 use crate::tools::key_mgmt_util::{secrets, tool};
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
@@ -47,18 +47,13 @@ fn is_tool_command(name: &OsStr, arguments: &[Word]) -> bool {
     !is_help && !is_for_kmu
 }
 
-/// Whether a word names a subcommand. After a mode or a command, `test` is only a label or a file.
+/// Whether a word names a subcommand. `test` must come first, because it is also a common label.
 fn has_subcommand(arguments: &[Word]) -> bool {
     let kmu = Cli::command();
-    for word in arguments {
-        if MODES.contains(&word.as_str()) || key_mgmt_util::commands::find(word).is_some() {
-            return false;
-        }
-        if kmu.find_subcommand(word.as_str()).is_some() {
-            return true;
-        }
-    }
-    false
+    let words = arguments.iter().map(|word| word.as_str()).filter(|word| !word.starts_with('-'));
+    words
+        .enumerate()
+        .any(|(at, word)| kmu.find_subcommand(word).is_some() && (at == 0 || word != TEST))
 }
 
 fn is_tool(word: &OsStr) -> bool {

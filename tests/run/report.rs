@@ -484,7 +484,7 @@ fn command_is_reported_and_echoed_wherever_cluster_id_appears() {
 
 #[test]
 fn rejected_command_is_reported_even_if_its_label_names_a_subcommand() {
-    let scratch = scratch_with("kmu findKey -l test --nonsense; :");
+    let scratch = scratch_with("kmu findKey -l test --nonsense; kmu test --nonsense; :");
     let results = results(&report(&scratch, &[]));
     assert_eq!(results, ["findKey -l test --nonsense: rejected"]);
 }
