@@ -75,7 +75,8 @@ impl<'a> Workspace<'a> {
         let outputs: BTreeSet<_> = calls.list.iter().flat_map(Call::possible_outputs).collect();
         let mut rewritten_outputs = BTreeSet::new();
         for file in named {
-            // An input that the program replaces can be stale too, but a log needn't grow.
+            // An input that the program replaces can be stale too. One that it appends to is
+            // probably a log, which a correct trial may leave unchanged.
             if let Ok(place) = file.strip_prefix(&self.directory)
                 && rewritten.contains(place)
                 && (outputs.contains(file) || !self.files.was_appended_to(place, &self.directory))
