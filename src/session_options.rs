@@ -122,13 +122,8 @@ fn name_in<T: PartialEq>(words: &[Word<T>], value: T) -> Option<&'static str> {
 
 /// Whether `line` is a valid fault specification, assuming that every node ID exists.
 pub fn is_fault(line: &str) -> bool {
-    fault_error(line).is_none()
-}
-
-/// Explains why [`is_fault`] rejects `line`, if it does.
-pub(crate) fn fault_error(line: &str) -> Option<String> {
     let nodes = (0..=u8::MAX).map(Node::new).collect();
-    fault_words::apply(line, &mut Settings { nodes, ..Settings::default() }, find_command).err()
+    fault_words::apply(line, &mut Settings { nodes, ..Settings::default() }, find_command).is_ok()
 }
 
 /// Returns an error if the target of a `--fault` is a misspelled command.

@@ -20,6 +20,9 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
         lines.push(annotate_diagnostic("error", &file, error));
     }
     if let ReplayStatus::Different(differences) = &report.status {
+        if let Some(summary) = &report.summary {
+            lines.push(annotate_diagnostic("error", &file, &Diagnostic::without_line(summary)));
+        }
         for difference in differences {
             let heading = match difference.kind {
                 DifferenceKind::Output => "The output differs",

@@ -52,7 +52,7 @@ pub struct ReplayReport {
     pub failed_output: Vec<String>,
     /// Whether `record --check` lacks the recording's options, which recording again would drop.
     pub has_other_options: bool,
-    /// Describes the differences, in place of their count.
+    /// Says that a golden file is missing or was written, in place of a count of differences.
     pub summary: Option<String>,
     /// The transcript of the replayed session. Empty unless `--verbose` was given.
     pub session: String,

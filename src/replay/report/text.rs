@@ -77,7 +77,8 @@ fn status_line(report: &ReplayReport, style: TextStyle) -> String {
         ReplayStatus::Same => (GREEN, format!("ok    {name}")),
         ReplayStatus::Skipped => (YELLOW, format!("skip  {name}")),
         ReplayStatus::Rewritten(differences) => {
-            (YELLOW, format!("new   {name}: {}", reason(report, differences)))
+            let label = if report.summary.is_some() { "bless" } else { "new" };
+            (YELLOW, format!("{label:5} {name}: {}", reason(report, differences)))
         }
     };
     colored_line(&text, color, style)

@@ -72,7 +72,8 @@ impl<'a> TestFiles<'a> {
             ScriptTool::KeyMgmtUtil => key_mgmt_util::tool::approval_files(words),
             ScriptTool::MgmtUtil(..) => mgmt_input::approval_files(words),
         };
-        for file in approval_files {
+        // It has empty paths for the files that it doesn't need.
+        for file in approval_files.iter().filter(|file| !file.as_os_str().is_empty()) {
             self.provide(&file.to_string_lossy())?;
         }
 
@@ -92,8 +93,7 @@ impl<'a> TestFiles<'a> {
     fn provide(&self, name: &str) -> Result<(), Error> {
         check_path(name)?;
         let path = normalized(Path::new(name));
-        // A template leaves the files that it doesn't need empty.
-        if name.is_empty() || path.exists() || self.named_outputs.contains(&path) {
+        if path.exists() || self.named_outputs.contains(&path) {
             return Ok(());
         }
 

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use crate::files::write_file::{Readers, write_file};
+use crate::files::write_file::{NewFile, Readers};
 use crate::recording::{MAX_LENGTH, MAX_LINES};
 use crate::replay::{Diagnostic, cleanup};
 use kmu_cluster_setup::read_whole::read_whole;
@@ -63,8 +63,13 @@ impl GoldenFile {
         self.check_replaceable()?;
         // A fatal signal waits for this lock, so it can't leave a temporary file behind.
         let _lock = cleanup::lock();
-        write_file(&self.path, text.as_bytes(), Readers::Unrestricted)
-            .map_err(|error| Diagnostic::without_line(format!("can't write {self}: {error}")))
+        let written =
+            NewFile::open(&self.path, Readers::Unrestricted).and_then(|file| match file {
+                // That wouldn't be atomic, and would change any hard links too.
+                NewFile::InPlace { .. } => Err(io::Error::other("its directory isn't writable")),
+                file => file.write_and_commit(text.as_bytes()),
+            });
+        written.map_err(|error| Diagnostic::without_line(format!("can't write {self}: {error}")))
     }
 }
 

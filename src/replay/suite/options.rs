@@ -1,17 +1,22 @@
 //! The options of a script's `# kmu:` lines.
 
 use clap::builder::Resettable;
+use clap::error::ErrorKind;
 use clap::{CommandFactory, FromArgMatches, Parser};
 
 use crate::replay::{Diagnostic, ScriptTool};
-use crate::session_options::{SessionOptions, fault_error, misspelled_command};
+use crate::session_options::{SessionOptions, misspelled_command};
 use crate::shell::input::words::{self, Word};
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
-use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
+use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
 
 /// The options that a script can set. All but `--login` apply to the whole test.
 pub const SCRIPT_OPTIONS: [&str; 7] =
     ["--login", "--fault", "--cluster", "--profile", "--dialect", "--indent", "--seed"];
+
+/// Doesn't quote the word, which may be a password.
+const UNEXPECTED_WORD: &str = "unexpected word; the only tools are key_mgmt_util and \
+    cloudhsm_mgmt_util. Quote a value that has spaces, and use loginHSM to log in as another user";
 
 /// The `# kmu:` lines that start a session.
 #[derive(Default)]
@@ -35,8 +40,7 @@ pub struct HeaderOptions {
     #[arg(long)]
     login: bool,
 
-    #[arg(value_parser = [key_mgmt_util::NAME, cloudhsm_mgmt_util::NAME])]
-    tool: Option<String>,
+    tool: Vec<String>,
 }
 
 impl Header {
@@ -60,12 +64,6 @@ impl Header {
             let reason = format!("a test can't use {name}; its options are {known}");
             return Err(Diagnostic::at(number, reason));
         }
-        if added.iter().any(|word| word.as_str() == cloudhsm_cli::NAME) {
-            return Err(Diagnostic::at(
-                number,
-                "a test can't run cloudhsm-cli; use kmu run --expect",
-            ));
-        }
 
         // Parse the earlier lines too, so that a repeated option is an error.
         self.words.extend(added);
@@ -75,13 +73,17 @@ impl Header {
             .and_then(|matches| HeaderOptions::from_arg_matches(&matches))
             .map_err(|error| Diagnostic::at(number, without_usage(&error)))?;
 
-        let HeaderOptions { session, login, .. } = &self.options;
+        let HeaderOptions { session, login, tool } = &self.options;
+        let is_tool =
+            |name: &String| name == key_mgmt_util::NAME || name == cloudhsm_mgmt_util::NAME;
+        if tool.len() > 1 || !tool.iter().all(is_tool) {
+            return Err(Diagnostic::at(number, UNEXPECTED_WORD));
+        }
         for fault in &session.fault[self.fault_lines.len()..] {
             if fault.trim().is_empty() || fault.trim().starts_with('#') {
                 return Err(Diagnostic::at(number, "--fault needs a fault, such as 'node 1 down'"));
             }
-            if let Some(error) = fault_error(fault) {
-                let reason = misspelled_command(fault).unwrap_or(format!("--fault: {error}"));
+            if let Some(reason) = misspelled_command(fault) {
                 return Err(Diagnostic::at(number, reason));
             }
             self.fault_lines.push(Some(number));
@@ -98,7 +100,7 @@ impl Header {
     }
 
     pub fn tool(&self) -> ScriptTool {
-        match self.options.tool.as_deref() {
+        match self.options.tool.first().map(String::as_str) {
             Some(cloudhsm_mgmt_util::NAME) => ScriptTool::MgmtUtil(Wording::Aws, None),
             _ => ScriptTool::KeyMgmtUtil,
         }
@@ -111,6 +113,10 @@ fn option_names(words: &[Word]) -> impl Iterator<Item = &str> {
 
 /// Returns the first paragraph of clap's message, on one line.
 fn without_usage(error: &clap::Error) -> String {
+    if error.kind() == ErrorKind::TooManyValues {
+        return UNEXPECTED_WORD.to_owned();
+    }
+
     let text = error.to_string();
     let lines = text.trim_start_matches("error: ").lines().take_while(|line| !line.is_empty());
     lines.map(str::trim).collect::<Vec<_>>().join(" ")

@@ -27,7 +27,7 @@ use crate::tools::greeting::DocumentedPasswords;
 use crate::tools::key_mgmt_util::output::OutputFormat;
 use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
 use crate::tools::start::sdk3_session;
-use kmu_cluster_setup::{Opened, Options, own};
+use kmu_cluster_setup::{Opened, Options, own, read_settings};
 
 const DEFAULT_SEED: u64 = 1;
 
@@ -39,7 +39,7 @@ pub struct Transcript {
     line_count: usize,
     /// The line number in the script for each prompt and `$` line of `text`.
     pub script_lines: Vec<usize>,
-    /// kmu's warnings about commands that succeeded.
+    /// kmu's warnings about the commands, for whoever reviews the transcript.
     pub warnings: Vec<Diagnostic>,
 }
 
@@ -110,8 +110,19 @@ fn open_cluster(options: &Options, header: &Header) -> Result<Opened, Diagnostic
         );
         return Err(Diagnostic { line, reason });
     }
-    kmu_cluster_setup::open(options.clone())
-        .map_err(|error| Diagnostic { line, reason: format!("can't start the cluster: {error}") })
+
+    kmu_cluster_setup::open(options.clone()).map_err(|error| {
+        // Add the faults one by one, to find the line to blame.
+        let first_invalid = (0..=options.faults.len()).find(|count| {
+            let faults = options.faults[..*count].to_vec();
+            read_settings(&Options { faults, ..options.clone() }).is_err()
+        });
+        let line = match first_invalid {
+            None | Some(0) => line,
+            Some(count) => header.fault_lines[count - 1],
+        };
+        Diagnostic { line, reason: format!("can't start the cluster: {error}") }
+    })
 }
 
 /// What a test's sessions share.
@@ -138,6 +149,7 @@ impl Test<'_> {
         let mut has_exited = false;
         let mut next_index = 0;
         loop {
+            // The shell reads answers by itself, so its position tells which line is the next command.
             let (position, input) = runner.next_line()?;
             let index = (position - 1).min(session.lines.len());
             let answers = &session.lines[next_index..index];
@@ -258,7 +270,8 @@ impl Test<'_> {
 
         let finished = self.record(runner, input, line.number)?;
         verdict::judge(line, &finished, tool, &mut runner.shell)?;
-        if line.marker.is_none() {
+        // An expected usage error may still have an unexpected cause, such as a mistyped label.
+        if line.marker.is_none() || finished.outcome == LineOutcome::Refused {
             for warning in runner.shell.explanation().reasons {
                 self.transcript.warnings.push(Diagnostic::at(line.number, warning));
             }

@@ -9,6 +9,7 @@ use crate::replay::Diagnostic;
 use crate::replay::settings::{self, is_typo, resembled_setting};
 use crate::shell::input::words::Word;
 use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
+use kmu_cluster_setup::typography::is_invisible;
 
 pub struct Script {
     /// There is at least one. The first one's header has the options of the whole test.
@@ -121,7 +122,7 @@ fn decode(line: &[u8], number: usize) -> Result<&str, Diagnostic> {
 
 /// Rejects a comment that was probably meant to have an effect. `comment` is the text after `#`.
 fn check_comment(comment: &str, number: usize) -> Result<(), Diagnostic> {
-    let comment = comment.trim_start();
+    let comment = comment.trim_start_matches(|c: char| c.is_whitespace() || is_invisible(c));
     let word_end = comment.find([' ', '\t', '\u{a0}', ':', '=', ';']).unwrap_or(comment.len());
     let (word, rest) = (&comment[..word_end], comment[word_end..].trim_start());
     if word.starts_with('#') {
@@ -131,13 +132,14 @@ fn check_comment(comment: &str, number: usize) -> Result<(), Diagnostic> {
     let name = word.to_lowercase();
     let resembles = |known| name == known || is_typo(&name, known);
     let has_colon = rest.starts_with(':');
-    let value = rest.trim_start_matches([' ', '=', ';']);
-    let has_options = value.starts_with("--")
+    let value = rest.trim_start_matches([' ', ':', '=', ';']);
+    let has_options = value.starts_with('-')
+        || value.contains(": --")
         || value.starts_with(key_mgmt_util::NAME)
         || value.starts_with(cloudhsm_mgmt_util::NAME);
 
     let is_like_marker = word == "fails" || (resembles("fails") && (has_colon || rest.is_empty()));
-    let is_like_header = resembles("kmu") && (has_colon || has_options);
+    let is_like_header = (name == "kmu" && has_colon) || (resembles("kmu") && has_options);
     let is_like_option = SCRIPT_OPTIONS.contains(&word)
         || (has_colon && (name == "login" || settings::OPTIONS.contains(&name.as_str())));
 

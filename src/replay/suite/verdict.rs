@@ -6,8 +6,8 @@ use super::script::ScriptLine;
 use crate::recording::LineKind;
 use crate::replay::script_runner::FinishedLine;
 use crate::replay::{Diagnostic, ScriptTool};
-use crate::shell::Shell;
 use crate::shell::tool::LineOutcome;
+use crate::shell::{Explanation, Shell, inspect};
 use crate::tools::question::Question;
 use kmu_hsm::return_code::ReturnCode;
 
@@ -44,9 +44,18 @@ pub fn judge(
     tool: &ScriptTool,
     shell: &mut Shell,
 ) -> Result<(), Stop> {
-    let mut hints = shell.explanation().reasons;
+    let Explanation { reasons: mut hints, usage_lines } = shell.explanation();
     if let Some(omission) = shell.recorder()?.omission() {
         let reason = format!("a golden file can't hold this line: {omission}");
+        match &shell.current_line().command {
+            Some(name) if !name.starts_with(inspect::PREFIX) => {
+                hints.push(format!("check its arguments; \"help {name}\" shows the syntax"));
+            }
+            None if line.text.trim().len() == 1 => {
+                hints.push(String::from("if this is an answer, remove it; no question was asked"));
+            }
+            _ => {}
+        }
         return Err(Stop::failure(Diagnostic::at(line.number, reason), hints));
     }
 
@@ -63,7 +72,7 @@ pub fn judge(
         "if it should fail, put \"# fails: TEXT\" before it, where TEXT is part of its output";
 
     if finished.outcome == LineOutcome::Ran(ReturnCode::NOT_LOGGED_IN) {
-        hints.push(String::from("to log in as the default user, start with \"# kmu: --login\""));
+        hints.push(String::from("use loginHSM, or start the session with \"# kmu: --login\""));
     }
     if !is_unanswered && let Some(requirement) = &current.unmet {
         hints.push(requirement.clone());
@@ -87,9 +96,15 @@ pub fn judge(
         None => return Ok(()),
         Some(_) if !has_failed => String::from("should fail, but succeeded"),
         Some(marker) => {
-            // The command's own line doesn't count.
-            if output.iter().skip(1).any(|printed| printed.contains(&marker.text)) {
+            // The command's own line doesn't count. Nor does the usage text, which any typo prints,
+            // unless the script asks for it.
+            let skipped = if marker.text.starts_with("Syntax") { 0 } else { usage_lines };
+            let mut messages = output.iter().skip(1).rev().skip(skipped);
+            if messages.any(|printed| printed.contains(&marker.text)) {
                 return Ok(());
+            }
+            if skipped > 0 {
+                hints.push(String::from("usage text counts only for \"# fails: Syntax\""));
             }
             format!("failed, but its output doesn't contain {:?}", marker.text)
         }
@@ -97,7 +112,7 @@ pub fn judge(
 
     let command = current.command.as_deref().unwrap_or("the command");
     let reason = Diagnostic::at(line.number, format!("{command} {problem}"));
-    Err(Stop::Failure { reason, output: abridged(output, shell.explanation().usage_lines), hints })
+    Err(Stop::Failure { reason, output: abridged(output, usage_lines), hints })
 }
 
 /// Folds the `usage_lines` at the end of a command's output, and the middle of a long wait.

@@ -1,14 +1,16 @@
 //! Which files are tests, which are copied, and which `--bless` may write.
 
 use std::fs;
-use std::os::unix::fs::{MetadataExt, symlink};
+use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 
 use super::{FIRST_LINE, ROOT, assert_rejected, bless, suite, test};
+use crate::support::{keys, user_entry};
 
 #[test]
 fn missing_or_outside_file_is_rejected_even_if_a_failure_is_expected() {
     for (line, message) in [
         ("sign -f gone -k 7 -m 17 -out s", "line 4: can't read the input file \"gone\""),
+        ("sign -f '' -k 7 -m 17 -out s", "not a regular file"),
         ("$ cmp message gone", "can't read the input file \"gone\""),
         ("approveToken -af incomplete", "can't read the input file \"gone\""),
         ("approveToken -af escaping", "\"../outside\" is outside the test's directory"),
@@ -137,4 +139,44 @@ fn oversized_script_or_golden_file_is_rejected() {
         fs::File::create(scratch.path(name)).unwrap().set_len(17 << 20).unwrap();
         assert_rejected(&scratch, 2, "it is longer than 16777216 bytes");
     }
+}
+
+#[test]
+fn golden_file_is_never_overwritten_in_place() {
+    let scratch = suite(ROOT);
+    fs::hard_link(scratch.write("other", FIRST_LINE), scratch.path("tests/a.golden")).unwrap();
+    for mode in [0o500, 0o700] {
+        fs::set_permissions(scratch.path("tests"), PermissionsExt::from_mode(mode)).unwrap();
+        let is_writable = fs::write(scratch.path("tests/probe"), "").is_ok();
+        assert_eq!(test(&scratch, &["--bless"]).0, if is_writable { 0 } else { 2 });
+        assert_eq!(scratch.read("other"), FIRST_LINE);
+    }
+}
+
+#[test]
+fn files_that_an_approval_template_names_are_copied() {
+    let request = "# kmu: --login --cluster users.toml\ngenECCKeyPair -i 2 -l k -u 3,4 -m_value 2\n\
+                   getToken -n 5 -k 7 -u example_user -f token\n$ hex token\n";
+    let scratch = suite(request);
+    let mut users = user_entry("admin", "PCO") + &user_entry("example_user", "CU");
+    for name in ["alice", "bob"] {
+        users += &format!("{}quorum_public_key = '{name}.pub'\n", user_entry(name, "CU"));
+        scratch.write(&format!("tests/{name}.pub"), keys::file(&format!("{name}.pub")));
+    }
+    scratch.write("tests/users.toml", users);
+    let digits = bless(&scratch).split_once("$ hex token\n").unwrap().1.replace('\n', "");
+    let token = base16ct::mixed::decode_vec(digits).unwrap();
+
+    let mut template = String::from(
+        "Multi Token File Path = token;\nToken File Path = ;\nNumber of Approvals = 2;\n",
+    );
+    for name in ["alice", "bob"] {
+        template +=
+            &format!("Approver Type = 1;\nApprover Name = {name};\nApproval File = {name};\n");
+        scratch.write(&format!("tests/{name}"), keys::sign(name, &token));
+    }
+    scratch.write("tests/template", template);
+    let approved = "approveToken -af template\nsign -f message -k 7 -m 17 -out signature\n";
+    scratch.write("tests/a.kmu", format!("{request}{approved}"));
+    bless(&scratch);
 }

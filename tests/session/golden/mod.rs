@@ -72,7 +72,7 @@ fn example_suite_passes_and_covers_every_curve_and_flag() {
         let lines = text.lines().filter(|line| line.starts_with("genECCKeyPair "));
         used.extend(lines.flat_map(|line| [line, " "]));
     }
-    for curve in 1..=16 {
+    for curve in (1..=16).chain([28]) {
         assert!(used.contains(&format!(" -i {curve} ")), "{curve}");
     }
     for flag in commands::find("genECCKeyPair").unwrap().flags {

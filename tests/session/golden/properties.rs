@@ -65,13 +65,14 @@ fn blessed_suite_passes_from_a_copy_in_any_order() {
 
 #[test]
 fn changing_any_word_of_a_golden_file_fails() {
+    let word = regex::Regex::new(r"\S+").unwrap();
     for seed in 0..repetitions(1) {
         let mut rng = Rng::new(seed);
         let script = script(&mut rng);
         let scratch = suite(&script);
         let golden = bless(&scratch);
 
-        let words: Vec<_> = regex::Regex::new(r"\S+").unwrap().find_iter(&golden).collect();
+        let words: Vec<_> = word.find_iter(&golden).collect();
         for (index, word) in words.iter().enumerate() {
             let at = word.start() + rng.below(word.len() as u64) as usize;
             let mut changed = golden.clone().into_bytes();

@@ -30,8 +30,20 @@ fn diff_shows_an_edit_with_its_effect_and_bless_prints_the_same() {
     let failed = "FAIL  tests/a.kmu: 2 commands differ\n\
                   To accept the new output: kmu test --bless tests/a.kmu\n";
     assert_eq!(test(&scratch, &[]), (1, format!("{diff}{failed}")));
-    let updated = "new   tests/a.kmu: updated tests/a.golden\n";
+    let updated = "bless tests/a.kmu: updated tests/a.golden\n";
     assert_eq!(test(&scratch, &["--bless"]), (0, format!("{diff}{updated}")));
+}
+
+#[test]
+fn edited_command_is_paired_with_its_old_form_despite_an_insertion() {
+    let scratch = suite(format!("{ROOT}findKey -l x\n"));
+    bless(&scratch);
+    scratch.write("tests/a.kmu", format!("{ROOT}listUsers\nfindKey -l y\n"));
+
+    let report: Value = test(&scratch, &["--output", "json"]).1.parse().unwrap();
+    let (old, new) = ("Command:  findKey -l x", "Command:  findKey -l y");
+    let edit = json!({"line": 4, "input": new, "expected": [old], "actual": [new]});
+    assert_eq!(report["differences"][1], edit);
 }
 
 #[test]
@@ -62,10 +74,16 @@ fn long_output_of_a_failure_is_abridged() {
 
 #[test]
 fn warning_is_shown_until_the_test_is_blessed() {
-    let scratch = suite("# kmu: --login\ngenECCKeyPair -i 2 -l a -id -nex\n");
-    let warning = "kmu: tests/a.kmu, line 2: -nex is taken as the value of -id";
-    assert!(test(&scratch, &["--bless"]).1.starts_with(warning));
-    assert_eq!(test(&scratch, &[]), (0, "ok    tests/a.kmu\n".into()));
+    for (lines, warning) in [
+        ("genECCKeyPair -i 2 -l a -id -nex", "line 3: -nex is taken as the value of -id"),
+        ("# fails: is missing\ndeleteKey -k @rot", "line 4: -k @rot: you have no key"),
+    ] {
+        let scratch = suite(format!("{ROOT}{lines}\n"));
+        assert!(
+            test(&scratch, &["--bless"]).1.starts_with(&format!("kmu: tests/a.kmu, {warning}"))
+        );
+        assert_eq!(test(&scratch, &[]), (0, "ok    tests/a.kmu\n".into()));
+    }
 }
 
 /// Four tests: one passes, one is invalid, one has a failing command, and one is new.

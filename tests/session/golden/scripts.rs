@@ -33,6 +33,7 @@ fn key_mgmt_util_script_that_does_not_run_as_it_says_is_rejected() {
         ("deleteKey -k 99", 1, "line 3: deleteKey failed\n"),
         ("# fails: SUCCESS\nfindKey", 1, "line 4: findKey should fail, but succeeded"),
         ("# fails: not extractable\nwrapKey -k @rot -w 4 -out w", 1, "doesn't contain \"not ex"),
+        ("# fails: wrapping key\nwrapKey -k @rot -w 4 -out w", 1, "usage text counts only"),
         ("# fails: -k 99\ndeleteKey -k 99", 1, "doesn't contain \"-k 99\""),
         ("# fails: 0xa8\ndeleteKey -k 99\ndeleteKey -k 99", 1, "line 5: deleteKey failed\n"),
         ("genSymKey -t 31 -s 32 -l a -min_srv 4", 1, "hint  -min_srv 4 wasn't met"),
@@ -69,11 +70,20 @@ fn mgmt_util_script_that_does_not_run_as_it_says_is_rejected() {
         ("createUser CU a Hunter2xyz\nlistUsers\ny", 1, "leaves a question unanswered"),
         ("createUser CU a Hunter2xyz\n# fails: x\ny", 2, "line 4: \"# fails:\" must"),
         ("createUser CO a Hunter2xyz -2fa f\ny\nf", 1, "line 3: a test can't use -2fa"),
+        ("deleteUser CU bob\ny", 1, "no question was asked"),
+        ("createUser CU a b Hunter2xyz\ny", 1, "\"help createUser\" shows the syntax"),
         ("$ keys", 1, "line 3: $ lines work only in key_mgmt_util"),
         ("quit\nlistUsers", 2, "line 4: the session has exited"),
     ] {
         assert_rejected(&suite(format!("{ADMIN}{lines}\n")), status, message);
     }
+}
+
+#[test]
+fn usage_error_can_be_expected_in_both_tools() {
+    bless(&suite(format!(
+        "{ROOT}# fails: Syntax: findKey\nfindKey -x\n{ADMIN}# fails: Syntax\nshareKey\n"
+    )));
 }
 
 #[test]
@@ -90,8 +100,15 @@ fn invalid_or_ineffective_option_is_rejected() {
         ("--faults=f", 2, "line 2: a test can't use --faults;"),
         ("--clock system", 2, "line 2: a test can't use --clock;"),
         ("--seed 3", 2, "line 2: the argument '--seed <N>' cannot be used multiple times"),
-        ("cloudhsm-cli interactive", 2, "line 2: a test can't run cloudhsm-cli"),
-        ("cloudhsm_mgmt_util a.cfg", 2, "line 2: unexpected argument 'a.cfg'"),
+        ("cloudhsm-cli interactive", 2, "line 2: unexpected word"),
+        ("--login alice Hunter2xyz", 2, "line 2: unexpected word"),
+        ("--login=Hunter2xyz", 2, "line 2: unexpected word"),
+        (
+            "--fault 'node 9 down'",
+            2,
+            "line 2: can't start the cluster: --fault: there is no node 9",
+        ),
+        ("cloudhsm_mgmt_util a.cfg", 2, "line 2: unexpected word"),
         ("--cluster /dev/null", 2, "line 2: /dev/null is missing or isn't a regular file"),
         ("--login --cluster users.toml", 2, "line 2: --login needs example_user"),
         ("--login --fault 'loginHSM: code 0xbc'", 1, "line 2: --login failed"),
@@ -123,6 +140,9 @@ fn comment_that_resembles_an_option_or_a_marker_is_rejected() {
         "# kmu --login",
         "#\u{a0}kmu: --login",
         "# kum: --login",
+        "# kmu -login",
+        "# kmu test: --login",
+        "#\u{200b} kmu:",
         "# kmu cloudhsm_mgmt_util",
         "# --fault 'node 1 down'",
         "# fault: node 1 down",
