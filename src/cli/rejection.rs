@@ -50,7 +50,7 @@ fn is_tool_command(name: &OsStr, arguments: &[Word]) -> bool {
 /// Whether a word names a subcommand. `test` must come first, because it is also a common label.
 fn has_subcommand(arguments: &[Word]) -> bool {
     let kmu = Cli::command();
-    let words = arguments.iter().map(|word| word.as_str()).filter(|word| !word.starts_with('-'));
+    let words = arguments.iter().map(|word| word.as_str());
     words
         .enumerate()
         .any(|(at, word)| kmu.find_subcommand(word).is_some() && (at == 0 || word != TEST))
