@@ -15,7 +15,7 @@ pub const SCRIPT_OPTIONS: [&str; 7] =
     ["--login", "--fault", "--cluster", "--profile", "--dialect", "--indent", "--seed"];
 
 /// Doesn't quote the word, which may be a password.
-const UNEXPECTED_WORD: &str = "unexpected word; the only tools are key_mgmt_util and \
+const UNEXPECTED_WORD: &str = "unexpected word; a session has one tool, key_mgmt_util or \
     cloudhsm_mgmt_util. Quote a value that has spaces, and use loginHSM to log in as another user";
 
 /// The `# kmu:` lines that start a session.

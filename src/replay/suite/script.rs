@@ -132,9 +132,8 @@ fn check_comment(comment: &str, number: usize) -> Result<(), Diagnostic> {
     let name = word.to_lowercase();
     let resembles = |known| name == known || is_typo(&name, known);
     let has_colon = rest.starts_with(':');
-    let value = rest.trim_start_matches([' ', ':', '=', ';']);
-    let has_options = value.starts_with('-')
-        || value.contains(": --")
+    let value = rest.trim_start_matches("test:").trim_start_matches([' ', ':', '=', ';']);
+    let has_options = (value.starts_with('-') && !value.starts_with("- "))
         || value.starts_with(key_mgmt_util::NAME)
         || value.starts_with(cloudhsm_mgmt_util::NAME);
 

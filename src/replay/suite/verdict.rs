@@ -11,6 +11,9 @@ use crate::shell::{Explanation, Shell, inspect};
 use crate::tools::question::Question;
 use kmu_hsm::return_code::ReturnCode;
 
+/// Starts the line that shows a command's syntax. `cloudhsm_mgmt_util` has no other usage text.
+const SYNTAX: &str = "Syntax";
+
 /// Why a test can neither pass nor be blessed.
 pub enum Stop {
     /// The test can't be run or compared.
@@ -96,14 +99,19 @@ pub fn judge(
         None => return Ok(()),
         Some(_) if !has_failed => String::from("should fail, but succeeded"),
         Some(marker) => {
-            // The command's own line doesn't count. Nor does the usage text, which any typo prints,
-            // unless the script asks for it.
-            let skipped = if marker.text.starts_with("Syntax") { 0 } else { usage_lines };
-            let mut messages = output.iter().skip(1).rev().skip(skipped);
-            if messages.any(|printed| printed.contains(&marker.text)) {
+            // Skip the command's own line. Any typo prints the usage text, so that counts only if
+            // the script asks for it.
+            let mut printed: Vec<_> = output.iter().skip(1).collect();
+            let has_syntax = printed.iter().any(|line| line.starts_with(SYNTAX));
+            if !marker.text.starts_with(SYNTAX) {
+                printed.truncate(printed.len().saturating_sub(usage_lines));
+                printed.retain(|line| !line.starts_with(SYNTAX));
+            }
+            if printed.iter().any(|line| line.contains(&marker.text)) {
                 return Ok(());
             }
-            if skipped > 0 {
+
+            if has_syntax {
                 hints.push(String::from("usage text counts only for \"# fails: Syntax\""));
             }
             format!("failed, but its output doesn't contain {:?}", marker.text)

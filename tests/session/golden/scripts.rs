@@ -72,6 +72,7 @@ fn mgmt_util_script_that_does_not_run_as_it_says_is_rejected() {
         ("createUser CO a Hunter2xyz -2fa f\ny\nf", 1, "line 3: a test can't use -2fa"),
         ("deleteUser CU bob\ny", 1, "no question was asked"),
         ("createUser CU a b Hunter2xyz\ny", 1, "\"help createUser\" shows the syntax"),
+        ("# fails: key handle\nshareKey 6 4", 1, "usage text counts only"),
         ("$ keys", 1, "line 3: $ lines work only in key_mgmt_util"),
         ("quit\nlistUsers", 2, "line 4: the session has exited"),
     ] {
@@ -165,7 +166,7 @@ fn comment_that_resembles_an_option_or_a_marker_is_rejected() {
         );
     }
     bless(&suite(
-        "## fault: x\n##kmu: x\n# kmu test runs this.\n# Fails if not.\n# Note: x\n#\nlistUsers\n",
+        "## fault: x\n##kmu: x\n# kmu test runs this.\n# Fails if not.\n# kmu - a tool\n#\nlistUsers\n",
     ));
 }
 
