@@ -5,11 +5,11 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use super::calls::{Call, Calls, Creation, Reliance};
-use super::differences;
 use crate::files::private_dir::temp_dir;
 use crate::shell::input::secrets::MASK;
 use crate::shell::input::words::quoted;
 use crate::tools::cloudhsm_cli;
+use crate::tools::differences;
 use kmu_cluster_setup::run::journal::{Argument, CallResult, Difference, Event, Thread};
 
 /// `directory` is the directory that the program was started in.

@@ -5,7 +5,6 @@
 //! its journal. `kmu run` turns one run into a report, and `kmu sweep` compares many.
 
 mod calls;
-pub mod differences;
 mod expected;
 mod explanation;
 mod item;

@@ -6,7 +6,6 @@ use std::slice;
 use serde_json::{Value, json};
 
 use super::calls::{Call, Calls};
-use super::differences::Severity;
 use super::item::Item;
 use super::process::Status;
 use super::snapshot::{LOCKED, Snapshot, User};
@@ -14,6 +13,7 @@ use super::testbed::{ClusterCopy, Testbed};
 use super::{Error, untriggered};
 use crate::shell::output::escape::{escape_controls, escape_json};
 use crate::shell::presentation::Format;
+use crate::tools::differences::Severity;
 use crate::tools::key_table::{KeyTable, Layout, Row};
 use kmu_cluster_setup::run::Progress;
 

@@ -9,6 +9,7 @@ pub mod cloudhsm_mgmt_util;
 pub(crate) mod command_finder;
 pub mod command_names;
 mod completion_source;
+pub mod differences;
 pub mod environment_login;
 pub mod error_hints;
 mod existence;

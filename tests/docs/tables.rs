@@ -85,7 +85,7 @@ fn every_kmu_environment_variable_is_documented() {
 
 #[test]
 fn compatibility_page_lists_the_differences_that_a_run_reports() {
-    use kmu::run::differences::{DIFFERENCES, KnownDifference, Severity};
+    use kmu::tools::differences::{DIFFERENCES, KnownDifference, Severity};
 
     let page = COMPATIBILITY.replace('`', "");
     let (_, table) = page.split_once("| Kind | Message | Reported |\n|---|---|---|\n").unwrap();

@@ -3,7 +3,7 @@
 
 use kmu_cluster_setup::run::journal::Difference;
 
-use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
+use super::{cloudhsm_mgmt_util, key_mgmt_util};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Severity {
@@ -14,9 +14,9 @@ pub enum Severity {
 }
 
 pub struct KnownDifference {
-    pub(super) difference: Difference,
+    pub(crate) difference: Difference,
     /// The tool in which it is a difference, or `None` for all tools.
-    pub(super) tool: Option<&'static str>,
+    pub(crate) tool: Option<&'static str>,
     pub severity: Severity,
     /// What happens on AWS, and what to do about it.
     pub text: &'static str,
@@ -113,7 +113,7 @@ pub const DIFFERENCES: [KnownDifference; 13] = [
 ];
 
 /// Looks up a difference, provided that it is one in this tool.
-pub(super) fn find(tool: &str, difference: Difference) -> Option<&'static KnownDifference> {
+pub(crate) fn find(tool: &str, difference: Difference) -> Option<&'static KnownDifference> {
     DIFFERENCES
         .iter()
         .find(|known| known.difference == difference && known.tool.is_none_or(|name| name == tool))
