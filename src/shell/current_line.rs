@@ -6,6 +6,7 @@ use std::cell::RefCell;
 use super::input::secrets::Secrecy;
 use super::input::words::Word;
 use super::outcome::LineOutcome;
+use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::names::Handle;
 
 #[derive(Default)]
@@ -24,6 +25,8 @@ pub struct CurrentLine {
     pub lacks_answer: bool,
     /// The key that the command wrapped.
     pub wrapped_key: Option<Handle>,
+    /// How the real tool would have run the command differently.
+    pub(crate) difference: Option<Difference>,
     /// Collected only if warnings aren't printed, as in a replay.
     pub explanation: RefCell<Explanation>,
 }

@@ -13,7 +13,7 @@ use super::output::progress::ProgressHook;
 use super::output::wrap::Window;
 use super::presentation::{Format, Presentation};
 use super::recorder::Recorder;
-use kmu_cluster_setup::run::journal::Argument;
+use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_hsm::key::Key;
 use kmu_hsm::names::Handle;
 
@@ -268,6 +268,9 @@ pub trait Console {
 
     /// Records which key the command wrapped. A replay needs its type to compare the length.
     fn note_wrapped_key(&mut self, _key: Handle) {}
+
+    /// Records how the real tool would have run the command differently, for `kmu test`.
+    fn note_difference(&mut self, _difference: Difference) {}
 
     /// Keeps Ctrl-C from terminating the process until the command ends. The command must poll
     /// [`Console::interrupted`] and clean up after itself.

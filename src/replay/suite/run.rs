@@ -27,6 +27,8 @@ use crate::tools::greeting::DocumentedPasswords;
 use crate::tools::key_mgmt_util::output::OutputFormat;
 use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
 use crate::tools::start::sdk3_session;
+use crate::tools::{differences, key_mgmt_util};
+use kmu_cluster_setup::run::journal::Difference;
 use kmu_cluster_setup::{Opened, Options, own, read_settings};
 
 const DEFAULT_SEED: u64 = 1;
@@ -269,6 +271,20 @@ impl Test<'_> {
         }
 
         let finished = self.record(runner, input, line.number)?;
+        if let Some(difference) = runner.shell.current_line().difference
+            && let Some(known) = differences::find(key_mgmt_util::NAME, difference)
+        {
+            let message = Diagnostic::at(line.number, known.text);
+            match difference {
+                Difference::EndlessWait => return Err(Stop::failure(message, Vec::new())),
+                Difference::Curve | Difference::VerificationCurve => {
+                    self.transcript.warnings.push(message);
+                }
+                // A test may rely on kmu's other differences.
+                _ => {}
+            }
+        }
+
         verdict::judge(line, &finished, tool, &mut runner.shell)?;
         // An expected usage error may still have an unexpected cause, such as a mistyped label.
         if line.marker.is_none() || finished.outcome == LineOutcome::Refused {

@@ -501,6 +501,10 @@ impl Console for ShellConsole {
     fn note_wrapped_key(&mut self, key: Handle) {
         self.line.wrapped_key = Some(key);
     }
+
+    fn note_difference(&mut self, difference: Difference) {
+        self.line.difference = Some(difference);
+    }
 }
 
 /// Masks the passwords in a command line, so that it can be echoed.

@@ -5,9 +5,9 @@ use std::process::Stdio;
 
 use serde_json::Value;
 
-use super::{FIRST_LINE, ROOT, bless, snapshot, suite, test};
+use super::{FIRST_LINE, ROOT, assert_rejected, bless, snapshot, suite, test};
 use crate::support::rng::{Rng, repetitions};
-use crate::support::{Finished, Scratch};
+use crate::support::{Finished, Scratch, keys};
 
 const NAMES: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
 
@@ -147,4 +147,31 @@ fn killed_bless_leaves_each_golden_file_old_or_new() {
         }
     }
     bless(&scratch);
+}
+
+#[test]
+fn wait_passes_only_if_the_real_tool_would_stop_waiting() {
+    let mut rng = Rng::new(0);
+    for _ in 0..repetitions(4) {
+        let command =
+            rng.pick(&["genECCKeyPair -i 2", "genSymKey -t 31 -s 32", "importPubKey -f key.pem"]);
+        let node = rng.below(3);
+        let waiting = |outage: &str, marker: &str, timeout: &str| {
+            let scratch = suite(format!(
+                "# kmu: --login --fault 'node {node} {outage}'\n{marker}\n\
+                 {command} -l a -min_srv 3 {timeout}\n"
+            ));
+            scratch.write("tests/key.pem", keys::file("alice.pub"));
+            scratch
+        };
+
+        let rollback = "# fails: Rolling back";
+        let no_limit = rng.pick(&["", "-timeout 0"]);
+        for marker in ["", rollback] {
+            let message = "line 3: the real key_mgmt_util waits forever for -min_srv";
+            assert_rejected(&waiting("down", marker, no_limit), 1, message);
+        }
+        bless(&waiting("down", rollback, "-timeout 2"));
+        bless(&waiting("up_after 3", "", no_limit));
+    }
 }

@@ -86,6 +86,30 @@ fn warning_is_shown_until_the_test_is_blessed() {
     }
 }
 
+#[test]
+fn only_a_curve_that_the_real_tool_refuses_gets_a_warning() {
+    let refused = [(3, "signs"), (4, "verifies"), (6, "verifies")];
+    for (profile, curve, expected) in [
+        ("aws-classic", 15, &refused[..]),
+        ("aws-3", 5, &refused),
+        ("aws-3", 2, &[]),
+        ("azure", 15, &[]),
+    ] {
+        let scratch = suite(format!(
+            "# kmu: --login --profile {profile}\ngenECCKeyPair -i {curve} -l 'a'\n\
+             sign -f message -k @a -m 17 -out s\nverify -f message -s s -k @a -m 17\n\
+             # fails: 0x\nverify -f s -s s -k @a -m 17\nquit\n"
+        ));
+        let warnings = scratch.run(&["test", "--bless"], "").stderr();
+        assert_eq!(warnings.lines().count(), expected.len(), "{warnings}");
+        for (line, verb) in expected {
+            let warning = format!("line {line}: the real key_mgmt_util {verb} only on");
+            assert!(warnings.contains(&warning), "{warnings}");
+        }
+        assert_eq!(test(&scratch, &[]), (0, "ok    tests/a.kmu\n".into()));
+    }
+}
+
 /// Four tests: one passes, one is invalid, one has a failing command, and one is new.
 fn mixed_suite() -> Scratch {
     let scratch = suite(ROOT);

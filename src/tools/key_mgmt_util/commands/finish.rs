@@ -3,8 +3,6 @@
 
 use super::new_key_flags::{ATTEST, MINIMUM_SERVERS, TIMEOUT};
 use super::prelude::*;
-use crate::shell::journal::note_difference;
-use crate::tools::key_mgmt_util::NAME;
 use crate::tools::key_mgmt_util::reply::{KeyCreated, PairAlgorithm, Polled, PolledKey};
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::{Answer, KeyPair, Reason, Status};
@@ -175,8 +173,7 @@ fn poll_until_replicated(
     while keys.iter().any(|key| key.node_count < wanted) {
         if timeout.is_some_and(|timeout| elapsed_seconds > timeout) {
             if requested_timeout(arguments).is_none() {
-                // Tell `kmu run` that the real tool would have waited forever.
-                note_difference(NAME, Difference::EndlessWait);
+                context.note_difference(Difference::EndlessWait);
             }
             break;
         }

@@ -3,9 +3,7 @@
 use super::prelude::*;
 use super::{key_flags, output_file};
 use crate::files::write_file::Readers;
-use crate::shell::journal::note_difference;
-use crate::tools::key_mgmt_util::NAME;
-use kmu_cluster_setup::run::journal::{self, Difference};
+use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::signature::Mechanism;
 use kmu_hsm::key::{Class, KeyType};
@@ -141,8 +139,7 @@ fn run_sign(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
     let answer = context.begin().sign(key, mechanism, &message.content);
     let mut status = answer.status;
     report_if_unreachable(context, status.code);
-    // Tell `kmu run` where the real tool would have behaved differently.
-    if status.code.is_success() && journal::is_kept() {
+    if status.code.is_success() && context.tracks_differences() {
         note_differences(context, key);
     }
 
@@ -150,12 +147,12 @@ fn run_sign(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
     context.end(&Reply::Signed(status, file))
 }
 
-/// Tells `kmu run` how the real tool's ECDSA signature would differ.
+/// Notes how the real tool's ECDSA signature would differ.
 fn note_differences(context: &mut Context<'_>, key: Handle) {
     match curve_support(context, key) {
         CurveSupport::NotEc => {}
-        CurveSupport::Supported => note_difference(NAME, Difference::UnpaddedSignature),
-        CurveSupport::Unsupported => note_difference(NAME, Difference::Curve),
+        CurveSupport::Supported => context.note_difference(Difference::UnpaddedSignature),
+        CurveSupport::Unsupported => context.note_difference(Difference::Curve),
     }
 }
 
@@ -196,11 +193,13 @@ fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<Return
     let answer = context.begin().verify(key, mechanism, &message.content, &signature.content);
     report_if_unreachable(context, answer.status.code);
 
-    // Tell `kmu run` if the real tool couldn't have checked this signature.
+    // Note if the real tool couldn't have checked this signature.
     let was_checked = answer.value.is_some();
-    if was_checked && journal::is_kept() && curve_support(context, key) == CurveSupport::Unsupported
+    if was_checked
+        && context.tracks_differences()
+        && curve_support(context, key) == CurveSupport::Unsupported
     {
-        note_difference(NAME, Difference::VerificationCurve);
+        context.note_difference(Difference::VerificationCurve);
     }
     context.end(&Reply::Verified(answer))
 }
