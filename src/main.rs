@@ -51,7 +51,7 @@ fn main() -> ExitCode {
 }
 
 fn dispatch(cli: &Cli) -> io::Result<Exit> {
-    if cli.versions {
+    if cli.versions && !cli.has_misplaced_version_flag() {
         return actions::versions();
     }
     if let Some(exit) = actions::check_options(cli)? {

@@ -34,6 +34,15 @@ pub fn check_options(cli: &Cli) -> io::Result<Option<Exit>> {
         return replay_failed(cli, error).map(Some);
     }
 
+    if cli.has_misplaced_version_flag() {
+        let reason = "-v prints the version and runs nothing, so it can't be used with a \
+                      subcommand or --strict; remove it";
+        reject_option(cli, reason);
+        return Ok(Some(match cli.command {
+            Some(TopCommand::Run(_)) => Exit::Ran(run::Error::STATUS),
+            _ => Exit::Shell(Ended::Refused),
+        }));
+    }
     if let Some(reason) = cli.fault_option_error() {
         let exit = Exit::startup_failure(&cli.mode());
         reject_option(cli, &reason);

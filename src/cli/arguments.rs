@@ -148,7 +148,7 @@ impl Cli {
                 });
             }
         }
-        // `-v` would exit with 0 before it could be rejected.
+        // Under a real tool's name, `-v` would exit with 0 before it could be rejected.
         cli.versions = false;
         Ok(cli)
     }

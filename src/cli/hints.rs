@@ -16,6 +16,12 @@ use kmu_cluster_setup::environment;
 use kmu_cluster_setup::suggestion::{quoted, quoted_path};
 
 impl Cli {
+    /// Whether `-v` was probably meant as "verbose". Printing the version would then pass for a
+    /// successful run.
+    pub fn has_misplaced_version_flag(&self) -> bool {
+        self.versions && self.persona() == Persona::Kmu && (self.command.is_some() || self.strict)
+    }
+
     /// Returns an error if `--fault` or `--faults` is used in a way that would have no effect.
     pub fn fault_option_error(&self) -> Option<String> {
         let takes_faults = matches!(

@@ -239,3 +239,38 @@ fn record_points_cloudhsm_cli_to_a_repeatable_command() {
     assert!(output.contains(CLI.random) && output.contains("ec-point"), "{output}");
     assert_eq!(scratch.run(&arguments, CLI.random).succeeded(), output);
 }
+
+#[test]
+fn v_flag_is_rejected_with_a_subcommand_or_strict() {
+    let scratch = Scratch::new();
+    let mut lines = vec![vec!["--strict"], vec!["listUsers", "--strict"]];
+    let kmu = Cli::command();
+    for name in kmu.get_subcommands().map(clap::Command::get_name) {
+        lines.push(match name {
+            "cluster" => vec![name, "init"],
+            "install" => vec![name, "--root=."],
+            "library" | "man" => vec![name],
+            _ => vec![name, "bash"],
+        });
+    }
+
+    for line in lines {
+        let finished = scratch.run(&[&["-v"], &line[..]].concat(), "");
+        let status = if line[0] == "run" { 125 } else { 2 };
+        assert_eq!((finished.status(), finished.stdout()), (status, String::new()), "{line:?}");
+        assert!(finished.stderr().starts_with("kmu: -v "), "{line:?}");
+    }
+}
+
+#[test]
+fn v_flag_prints_the_version_with_a_mode_or_under_a_real_name() {
+    let scratch = Scratch::new();
+    let version = scratch.run(&["-v"], "").succeeded();
+    assert_eq!(scratch.run(&["-v", "singlecmd", "listUsers"], "").succeeded(), version);
+
+    let tool = scratch.link("key_mgmt_util");
+    for word in ["--strict", "man"] {
+        let output = scratch.program(&tool).args(["-v", word]).output().unwrap();
+        assert_eq!(Finished(output).succeeded(), version);
+    }
+}
