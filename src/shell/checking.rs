@@ -7,8 +7,9 @@ use super::input::words::Word;
 use super::memory_io::MemoryIo;
 use super::output::progress;
 use super::presentation::Verbosity;
+use super::recorder::recorded_files::NamedFile;
 use super::recorder::{Header, Recorder};
-use super::tool::{Console, FileArgument, Tool};
+use super::tool::{Console, Tool, named_files};
 use super::{CurrentLine, Presentation, Shell, ShellOptions, standard_input};
 
 impl Shell {
@@ -60,9 +61,9 @@ impl Shell {
         shell
     }
 
-    /// Returns the words of a command that name files.
-    pub(crate) fn files(&self, words: &[Word]) -> Vec<FileArgument> {
-        self.tool.files(words)
+    /// Returns the files that a command reads and writes.
+    pub(crate) fn files(&self, words: &[Word]) -> Vec<NamedFile> {
+        named_files(words, &*self.tool)
     }
 
     /// The line that was read last.

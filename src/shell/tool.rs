@@ -13,6 +13,7 @@ use super::output::progress::ProgressHook;
 use super::output::wrap::Window;
 use super::presentation::{Format, Presentation};
 use super::recorder::Recorder;
+use super::recorder::recorded_files::NamedFile;
 use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_hsm::key::Key;
 use kmu_hsm::names::Handle;
@@ -124,6 +125,11 @@ pub trait Tool {
         Vec::new()
     }
 
+    /// Returns the file that a command writes although none of its words names it.
+    fn default_output(&self, _words: &[Word]) -> Option<&'static str> {
+        None
+    }
+
     /// Masks a line for the report of `kmu run`. Returns `None` if it doesn't complete a command.
     fn journaled(&self, words: &[Word]) -> Option<Vec<Argument>> {
         let files =
@@ -159,6 +165,18 @@ pub trait Tool {
 
     /// Flushes the changes made by earlier commands to disk.
     fn sync(&mut self) -> io::Result<()>;
+}
+
+/// Returns the files in a command's `words`, and its default output.
+pub(super) fn named_files(words: &[Word], tool: &dyn Tool) -> Vec<NamedFile> {
+    let mut files = Vec::new();
+    for FileArgument { at, is_output } in tool.files(words) {
+        files.push(NamedFile { name: words[at].clone(), is_output });
+    }
+    if let Some(name) = tool.default_output(words) {
+        files.push(NamedFile { name: Word::new(name.to_owned()), is_output: true });
+    }
+    files
 }
 
 /// A word of a command line that names a file.

@@ -12,8 +12,7 @@ use crate::replay::{Diagnostic, ScriptTool, mgmt_input};
 use crate::shell::Shell;
 use crate::shell::input::words::Word;
 use crate::shell::inspect::Inspection;
-use crate::shell::recorder::recorded_files::normalized;
-use crate::shell::tool::FileArgument;
+use crate::shell::recorder::recorded_files::{NamedFile, normalized};
 use crate::tools::key_mgmt_util;
 
 pub struct TestFiles<'a> {
@@ -54,11 +53,11 @@ impl<'a> TestFiles<'a> {
         shell: &Shell,
     ) -> Result<(), Error> {
         let mut outputs = Vec::new();
-        for FileArgument { at, is_output } in shell.files(words) {
+        for NamedFile { name, is_output } in shell.files(words) {
             if is_output {
-                outputs.push(words[at].as_str());
+                outputs.push(name);
             } else {
-                self.provide(&words[at])?;
+                self.provide(&name)?;
             }
         }
         if let Some(Inspection::Files(inspection)) = Inspection::parse(words) {
@@ -77,7 +76,7 @@ impl<'a> TestFiles<'a> {
             self.provide(&file.to_string_lossy())?;
         }
 
-        for name in outputs {
+        for name in outputs.iter().map(|name| name.as_str()) {
             check_path(name)?;
             let path = normalized(Path::new(name));
             if let Some(parent) = path.parent() {

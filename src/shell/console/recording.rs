@@ -8,8 +8,7 @@ use crate::shell::CONTINUES_AFTER_EXIT;
 use crate::shell::input::words;
 use crate::shell::output::messages::warn;
 use crate::shell::recorder::Recorder;
-use crate::shell::recorder::recorded_files::NamedFile;
-use crate::shell::tool::{FileArgument, LineOutcome, Tool};
+use crate::shell::tool::{LineOutcome, Tool, named_files};
 
 impl ShellConsole {
     pub fn record(&mut self, recorder: Recorder) {
@@ -21,7 +20,7 @@ impl ShellConsole {
         let comment = masked_comment(line, tool);
         let recorded_line = comment.as_deref().unwrap_or(line);
         recorder.command(recorded_line, &tool.prompt(), |words| tool.secrecy(words))?;
-        recorder.files.begin(named_files(line, tool));
+        recorder.files.begin(named_files(&words::split(line).unwrap_or_default(), tool));
         Ok(())
     }
 
@@ -73,13 +72,4 @@ impl ShellConsole {
         }
         Ok(())
     }
-}
-
-/// Returns the words of a line that the tool takes as file names.
-fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
-    let words = words::split(line).unwrap_or_default();
-    tool.files(&words)
-        .into_iter()
-        .map(|FileArgument { at, is_output }| NamedFile { name: words[at].clone(), is_output })
-        .collect()
 }

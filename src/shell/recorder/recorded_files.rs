@@ -43,7 +43,7 @@ pub struct RecordedFiles {
 #[derive(Default)]
 pub struct PublicFiles(BTreeMap<PathBuf, Version>);
 
-/// A file given as an argument to a command.
+/// A file given as an argument to a command, or its default output.
 pub struct NamedFile {
     pub name: Word,
     /// True if the command only writes this file, so a replay doesn't need its contents.
@@ -258,8 +258,7 @@ impl RecordedFiles {
         }
     }
 
-    /// Remembers which files the command wrote. `write_tracker` logs each write as it happens, so
-    /// this includes files that no argument names, such as the default `wrapped_key`.
+    /// Remembers which files the command wrote. `write_tracker` logs each write as it happens.
     pub(super) fn note_written_files(&mut self) {
         let writes = write_tracker::finish();
         if self.system_error.is_none() {

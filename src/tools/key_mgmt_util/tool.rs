@@ -219,6 +219,11 @@ impl Tool for KeyMgmtUtil {
         files.map(|(at, flag)| FileArgument { at, is_output: flag.is_output }).collect()
     }
 
+    fn default_output(&self, words: &[Word]) -> Option<&'static str> {
+        let (name, arguments) = words.split_first()?;
+        (commands::find(name)?.default_output)(arguments)
+    }
+
     fn journaled(&self, words: &[Word]) -> Option<Vec<Argument>> {
         Some(journal_arguments(words, self.secrecy(words)))
     }

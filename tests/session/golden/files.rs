@@ -47,6 +47,31 @@ fn input_is_copied_at_its_first_use_unless_it_was_an_output() {
 }
 
 #[test]
+fn old_file_never_stands_in_for_a_default_output() {
+    for (command, output) in [
+        ("aesWrapUnwrap -w 99 -m 1", Some("wrapped_key")),
+        ("aesWrapUnwrap -m 0 -w 99", Some("unwrapped_key")),
+        ("aesWrapUnwrap -w @typo -m 0", Some("unwrapped_key")),
+        ("aesUnwrapPkcs8Buffer -w 99", Some("unwrapped_key")),
+        ("aesWrapUnwrap -w 99 -m 1 -out other", None),
+        ("aesUnwrapPkcs8Buffer -w 99 -out other", None),
+    ] {
+        let scratch = suite("");
+        let mut script =
+            format!("{ROOT}aesUnwrapPkcs8Buffer -h\n# fails: r\n{command} -f message\n");
+        for name in ["wrapped_key", "unwrapped_key"] {
+            scratch.write(&format!("tests/{name}"), "hello\n");
+            if output == Some(name) {
+                script += "# fails: No such file\n";
+            }
+            script += &format!("$ cmp ./{name} message\n");
+        }
+        scratch.write("tests/a.kmu", script);
+        bless(&scratch);
+    }
+}
+
+#[test]
 fn each_script_runs_once_and_other_files_are_ignored() {
     let scratch = suite(ROOT);
     scratch.create_private_dir("tests/.hidden");

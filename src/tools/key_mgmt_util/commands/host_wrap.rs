@@ -4,6 +4,8 @@ use super::import_export::AES_KEY_ADVICE;
 use super::output_file;
 use super::prelude::*;
 use crate::files::write_file::Readers;
+use crate::shell::input::words::{Word, asks_for_help};
+use crate::tools::key_mgmt_util::language::AnyFlag;
 use crate::tools::key_mgmt_util::reply::HostWrapped;
 use kmu_hsm::HostWrap;
 use kmu_hsm::key::Class;
@@ -50,11 +52,7 @@ static MODE: Flag<HostWrap> = Flag::required(
     "<wrap/unwrap mode>",
     "wrapping or unwrapping mode (-m) is missing.",
     &["What to do:"],
-    |word| match word {
-        "1" => Ok(HostWrap::Wrap),
-        "0" => Ok(HostWrap::Unwrap),
-        _ => Err(Rejection::error("wrapping or unwrapping mode should be 0 or 1.")),
-    },
+    read_mode,
 )
 .choices(&[("1", "wrap"), ("0", "unwrap")], |value, name| format!("\n {name} - {value}"))
 .numbers(&[0..=0, 1..=1]);
@@ -108,6 +106,7 @@ pub static WRAP_UNWRAP: Command = Command {
         "exSymKey -k 6 -w 4 -out aes.key",
         "aesWrapUnwrap -f aes.key -w 6 -m 1 -out wrapped.key",
     ]),
+    default_output: |words| default_output(&WRAP_UNWRAP, words, None),
     ..Command::new(wrap_or_unwrap)
 };
 
@@ -131,8 +130,43 @@ pub static UNWRAP_PKCS8: Command = Command {
         "wrapKey -k 8 -w 6 -out wrapped.key -m 4 -noheader",
         "aesUnwrapPkcs8Buffer -f wrapped.key -w 6 -out private.der",
     ]),
+    default_output: |words| default_output(&UNWRAP_PKCS8, words, Some(HostWrap::Unwrap)),
     ..Command::new(unwrap_pkcs8)
 };
+
+fn read_mode(word: &str) -> Result<HostWrap, Rejection> {
+    match word {
+        "1" => Ok(HostWrap::Wrap),
+        "0" => Ok(HostWrap::Unwrap),
+        _ => Err(Rejection::error("wrapping or unwrapping mode should be 0 or 1.")),
+    }
+}
+
+fn default_name(direction: HostWrap) -> &'static str {
+    match direction {
+        HostWrap::Wrap => "wrapped_key",
+        HostWrap::Unwrap => "unwrapped_key",
+    }
+}
+
+/// Returns the file that `command` writes if `words` have no `-out`, even if they are otherwise
+/// invalid. `direction` is `None` if `-m` chooses it.
+fn default_output(
+    command: &Command,
+    words: &[Word],
+    mut direction: Option<HostWrap>,
+) -> Option<&'static str> {
+    for argument in command.walk(words) {
+        let word = argument.word.as_str();
+        if word == OUTPUT.declaration().name || asks_for_help(word) {
+            return None;
+        }
+        if direction.is_none() && word == MODE.declaration().name {
+            direction = read_mode(argument.value?).ok();
+        }
+    }
+    direction.map(default_name)
+}
 
 /// Returns the input file, or an error if it exceeds the size limit for `direction`.
 fn checked_input(
@@ -155,11 +189,7 @@ fn wrap_or_unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<Re
 
     let direction = arguments.required(&MODE)?;
     let key = arguments.required(&KEY)?;
-    let default_output = match direction {
-        HostWrap::Wrap => "wrapped_key",
-        HostWrap::Unwrap => "unwrapped_key",
-    };
-    let output = arguments.get(&OUTPUT).unwrap_or_else(|| PathBuf::from(default_output));
+    let output = arguments.get(&OUTPUT).unwrap_or_else(|| default_name(direction).into());
 
     let wrapped = convert_file(context, arguments, direction, key, &file, output);
     context.end(&Reply::HostWrapped(wrapped))
@@ -169,7 +199,8 @@ fn unwrap_pkcs8(context: &mut Context<'_>, arguments: &Arguments) -> Result<Retu
     let file = checked_input(arguments, &WRAPPED_FILE, Some(HostWrap::Unwrap))?;
     warn_of_default_iv(context, arguments);
     let key = arguments.required(&UNWRAPPING_KEY)?;
-    let output = arguments.get(&UNWRAPPED_OUTPUT).unwrap_or_else(|| PathBuf::from("unwrapped_key"));
+    let output =
+        arguments.get(&UNWRAPPED_OUTPUT).unwrap_or_else(|| default_name(HostWrap::Unwrap).into());
 
     let unwrapped = convert_file(context, arguments, HostWrap::Unwrap, key, &file, output);
     context.end(&Reply::HostWrapped(HostWrapped { pkcs8: true, ..unwrapped }))

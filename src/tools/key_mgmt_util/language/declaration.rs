@@ -3,6 +3,7 @@
 use super::arguments::{Arguments, Usage};
 use super::example::Example;
 use super::flag::{AnyFlag, Declaration, Message};
+use crate::shell::input::words::Word;
 use crate::tools::key_mgmt_util::context::Context;
 use crate::tools::question::Question;
 use kmu_hsm::fault::Operation;
@@ -97,6 +98,8 @@ pub struct Command {
     pub checks: &'static [Check],
     /// The questions that the command may ask once its arguments are valid.
     pub questions: &'static [Question],
+    /// Given the arguments, returns the file that the command writes although no flag names it.
+    pub default_output: fn(&[Word]) -> Option<&'static str>,
     pub example: Example,
     pub run: Handler,
 }
@@ -134,6 +137,7 @@ impl Command {
             condition: "",
             checks: &[],
             questions: &[],
+            default_output: |_| None,
             example: Example::new(&[]),
             run,
         }
