@@ -12,14 +12,12 @@ use clap::error::{ContextKind, ErrorKind};
 use clap::parser::ValueSource;
 use clap::{Arg, Command, CommandFactory, FromArgMatches};
 
-use super::mode::{self, MODES, NAME};
+use super::mode::{self, NAME, is_command};
 use super::own_options::{self, Split, UnknownOptions};
 use super::{Cli, TEST, rejection};
 use crate::run;
-use crate::shell::inspect;
 use crate::shell::output::messages::{exit_with, exit_with_status};
 use crate::tools::cloudhsm_cli;
-use crate::tools::key_mgmt_util::commands;
 use kmu_cluster_setup::{Profile, environment};
 
 /// The subcommands whose last arguments are another program's command line.
@@ -256,11 +254,6 @@ fn with_tool_as_mode(arguments: Vec<OsString>) -> Vec<OsString> {
     [program, &options, &[tool.to_owned()], &others].concat()
 }
 
-/// Whether a word is a `key_mgmt_util` command or the `$` prefix, as in `$ keys`.
-fn is_command(word: &OsStr) -> bool {
-    word == inspect::PREFIX || word.to_str().and_then(commands::find).is_some()
-}
-
 /// Removes the optional `Cfm3Util` word, as in `kmu Cfm3Util --echo singlecmd findKey`. It is the
 /// real client's internal name and has no effect, but clap would stop parsing options at it.
 fn without_client_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
@@ -274,9 +267,7 @@ fn without_client_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
 
 /// Whether the arguments after `word` belong to a tool or to the user's program.
 fn starts_mode(word: &OsStr) -> bool {
-    word == cloudhsm_cli::NAME
-        || MODES.iter().chain(&TAKES_PROGRAM).any(|mode| word == *mode)
-        || is_command(word)
+    mode::starts_tool(word) || TAKES_PROGRAM.iter().any(|name| word == *name)
 }
 
 #[cfg(test)]

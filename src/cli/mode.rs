@@ -4,6 +4,7 @@
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
+use crate::shell::inspect;
 use crate::tools::cloudhsm_cli;
 use crate::tools::cloudhsm_mgmt_util::NAMES;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
@@ -72,6 +73,16 @@ impl RunMode {
 /// If `name` is one of the names for `cloudhsm_mgmt_util`, returns which vendor's messages to use.
 pub fn mgmt_util_wording(name: &OsStr) -> Option<Wording> {
     NAMES.iter().find(|(known, _)| name == *known).map(|(_, wording)| *wording)
+}
+
+/// Whether the arguments after `word` belong to `key_mgmt_util` or `cloudhsm-cli`.
+pub(super) fn starts_tool(word: &OsStr) -> bool {
+    word == cloudhsm_cli::NAME || MODES.iter().any(|mode| word == *mode) || is_command(word)
+}
+
+/// Whether a word is a `key_mgmt_util` command or the `$` prefix, as in `$ keys`.
+pub(super) fn is_command(word: &OsStr) -> bool {
+    word == inspect::PREFIX || word.to_str().and_then(commands::find).is_some()
 }
 
 fn unknown_mode(word: &str) -> String {

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use clap::CommandFactory;
 
+use super::Cli;
 use super::mode::{self, MODES};
-use super::{Cli, TEST};
 use crate::shell::input::words::{Word, asks_for_help};
 use crate::tools::key_mgmt_util::{secrets, tool};
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
@@ -47,13 +47,24 @@ fn is_tool_command(name: &OsStr, arguments: &[Word]) -> bool {
     !is_help && !is_for_kmu
 }
 
-/// Whether a word names a subcommand. `test` must come first, because it is also a common label.
+/// Whether a subcommand comes first, apart from unknown options and their values.
 fn has_subcommand(arguments: &[Word]) -> bool {
     let kmu = Cli::command();
-    let words = arguments.iter().map(|word| word.as_str());
-    words
-        .enumerate()
-        .any(|(at, word)| kmu.find_subcommand(word).is_some() && (at == 0 || word != TEST))
+    let mut follows_option = false;
+    for word in arguments.iter().map(|word| word.as_str()) {
+        if kmu.find_subcommand(word).is_some() {
+            return true;
+        }
+
+        let starts_tool = mode::starts_tool(word.as_ref()) || is_tool(word.as_ref());
+        let may_be_value = follows_option && !starts_tool;
+        let is_option = word.starts_with('-');
+        if !is_option && !may_be_value {
+            return false;
+        }
+        follows_option = is_option;
+    }
+    false
 }
 
 fn is_tool(word: &OsStr) -> bool {

@@ -1,5 +1,7 @@
 //! What the report of `kmu run` says, and how `--expect` compares it.
 
+use clap::CommandFactory;
+use kmu::cli::Cli;
 use kmu_test_support::{LOGIN, keys, user_entry};
 use serde_json::json;
 
@@ -484,7 +486,20 @@ fn command_is_reported_and_echoed_wherever_cluster_id_appears() {
 
 #[test]
 fn rejected_command_is_reported_even_if_its_label_names_a_subcommand() {
-    let scratch = scratch_with("kmu findKey -l test --nonsense; kmu test --nonsense; :");
-    let results = results(&report(&scratch, &[]));
-    assert_eq!(results, ["findKey -l test --nonsense: rejected"]);
+    for name in Cli::command().get_subcommands().map(clap::Command::get_name) {
+        let scratch = scratch_with(&format!(
+            "kmu findKey -l {name} --nonsense
+            kmu fnidKey -l {name}
+            kmu --nonsense findKey -l {name}
+            kmu --nonsense singlecmd {name}
+            kmu --nonsense cloudhsm_mgmt_util {name}
+            kmu {name} --nonsense
+            kmu --nonsense 1 {name}
+            :"
+        ));
+        let results = results(&report(&scratch, &[]));
+        assert_eq!(results[0], format!("findKey -l {name} --nonsense: rejected"));
+        assert_eq!(results.len(), 5, "{results:?}");
+        assert!(results.iter().all(|result| result.ends_with(": rejected")), "{results:?}");
+    }
 }
