@@ -7,7 +7,7 @@ use crate::session_options::is_fault;
 use crate::tools::find_command;
 
 /// The options that belong in a `# kmu:` line.
-pub const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];
+const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];
 
 /// The minimum length of a setting name for `near_miss` to look for typos of it. Short names are
 /// too close to ordinary words, as `file` is to `fine`.
@@ -44,7 +44,7 @@ pub fn near_miss(comment: &str) -> Option<String> {
 }
 
 /// Returns the name of the setting that the text after a `#` looks like.
-pub fn resembled_setting(comment: &str) -> Option<&'static str> {
+fn resembled_setting(comment: &str) -> Option<&'static str> {
     let comment = comment.trim_start();
     let word_end = comment.find(|character: char| !character.is_alphabetic())?;
     let word = comment[..word_end].to_lowercase();

@@ -4,9 +4,11 @@ use std::path::Path;
 
 use super::golden::read_as_utf8;
 use super::options::{Header, SCRIPT_OPTIONS};
+use crate::recording::settings::{MODE_SETTINGS, SETUP_SETTINGS};
 use crate::recording::{line, prompt};
 use crate::replay::Diagnostic;
-use crate::replay::settings::{self, is_typo, resembled_setting};
+use crate::replay::settings::is_typo;
+use crate::session_options::is_fault;
 use crate::shell::input::words::Word;
 use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
 use kmu_cluster_setup::typography::is_invisible;
@@ -139,16 +141,43 @@ fn check_comment(comment: &str, number: usize) -> Result<(), Diagnostic> {
 
     let is_like_marker = word == "fails" || (resembles("fails") && (has_colon || rest.is_empty()));
     let is_like_header = (name == "kmu" && has_colon) || (resembles("kmu") && has_options);
-    let is_like_option = SCRIPT_OPTIONS.contains(&word)
-        || (has_colon && (name == "login" || settings::OPTIONS.contains(&name.as_str())));
+    // A recording can also choose its clock.
+    let is_recording_setting = has_colon
+        && (SETUP_SETTINGS.contains(&word) || MODE_SETTINGS.contains(&word) || word == "clock");
 
     let advice = if is_like_marker {
         "to expect a failure, write \"# fails: TEXT\""
-    } else if is_like_header || is_like_option || resembled_setting(comment).is_some() {
+    } else if is_like_header || is_recording_setting || is_like_option(word, rest) {
         "set options as in \"# kmu: --login --fault 'node 1 down'\""
     } else {
         return Ok(());
     };
     let reason = format!("this line has no effect; {advice}. If it is a comment, start it with ##");
     Err(Diagnostic::at(number, reason))
+}
+
+/// Whether a comment that starts with `word` looks like one of a test's options.
+fn is_like_option(word: &str, rest: &str) -> bool {
+    if SCRIPT_OPTIONS.contains(&word) {
+        return true;
+    }
+
+    let name = word.to_lowercase();
+    let value = rest.trim_start_matches([':', '=', ' ']);
+    let has_fault = !value.is_empty() && !value.trim_start().starts_with('#') && is_fault(value);
+    if !rest.starts_with(':') {
+        // Without a colon, only the value tells an option from prose.
+        let has_setting = || value.parse::<toml::Table>().is_ok_and(|table| !table.is_empty());
+        return (name == "fault" && has_fault) || (name == "cluster" && has_setting());
+    }
+
+    // Another first letter usually makes another word, such as "Vault".
+    let is_typo_of = |option: &str| {
+        is_typo(&name, option)
+            && name.chars().all(char::is_alphabetic)
+            && (name.starts_with(&option[..1]) || has_fault)
+    };
+    SCRIPT_OPTIONS.contains(&format!("--{name}").as_str())
+        || is_typo_of("fault")
+        || is_typo_of("cluster")
 }

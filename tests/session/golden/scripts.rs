@@ -148,6 +148,13 @@ fn comment_that_resembles_an_option_or_a_marker_is_rejected() {
         "# --fault 'node 1 down'",
         "# fault: node 1 down",
         "# faults: x",
+        "# Fault: x",
+        "# gault: node 1 down",
+        "# fault node 1 down",
+        "# Cluter: a.toml",
+        "# cluster max_keys = 1",
+        "# Profile: azure",
+        "# file: a",
         "# seed: 2",
         "# clock: system",
         "# before: findKey",
@@ -168,6 +175,15 @@ fn comment_that_resembles_an_option_or_a_marker_is_rejected() {
     bless(&suite(
         "## fault: x\n##kmu: x\n# kmu test runs this.\n# Fails if not.\n# kmu - a tool\n#\nlistUsers\n",
     ));
+}
+
+#[test]
+fn comment_that_only_resembles_a_recordings_setting_is_skipped() {
+    let mut script = String::from("# exact handles\n# fault tolerance\n# cluster2: spare\n");
+    for name in "File Role Before Server Copy HEX Exact Free Clock Vault servers files".split(' ') {
+        script += &format!("# {name}: keys.kmu\n");
+    }
+    assert_eq!(bless(&suite(script + ROOT)), bless(&suite(ROOT)));
 }
 
 #[test]
