@@ -437,7 +437,16 @@ impl Recorder {
 
     /// Records a `$` line, and sets the state that tells `end_command` how to record its output.
     fn write_inspection(&mut self, inspection: Inspection<'_>, words: &[Word]) -> io::Result<()> {
-        if let Some(reason) = self.inspections.reason_to_omit(inspection, &self.files) {
+        // A test can expect an output to be absent, and the error reveals no secret.
+        let is_absent_output = match inspection {
+            Inspection::Files(FileInspection::Cat(name) | FileInspection::Hex(name)) => {
+                self.is_transcript && !Path::new(name).exists()
+            }
+            _ => false,
+        };
+        if !is_absent_output
+            && let Some(reason) = self.inspections.reason_to_omit(inspection, &self.files)
+        {
             return self.leave_out(reason);
         }
 

@@ -72,6 +72,19 @@ fn old_file_never_stands_in_for_a_default_output() {
 }
 
 #[test]
+fn inspecting_an_output_that_was_not_written_is_an_ordinary_failure() {
+    let export = format!("{ROOT}# fails: 0x\nexportPubKey -k 99 -out message\n");
+    for inspection in ["$ cat", "$ hex", "$ cmp a.kmu"] {
+        assert_rejected(&suite(format!("{export}{inspection} message\n")), 1, " failed\n");
+
+        let expected = format!("{export}# fails: No such file\n{inspection}");
+        let golden = bless(&suite(format!("{expected} message\n")));
+        assert!(golden.ends_with("\nmessage: No such file or directory (os error 2)\n"));
+        assert_rejected(&suite(format!("{expected} typo\n")), 2, "can't read the input file");
+    }
+}
+
+#[test]
 fn each_script_runs_once_and_other_files_are_ignored() {
     let scratch = suite(ROOT);
     scratch.create_private_dir("tests/.hidden");
