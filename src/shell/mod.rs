@@ -228,7 +228,8 @@ impl Shell {
         sink: Box<dyn Write>,
         interrupts: Interrupts,
     ) -> Self {
-        let console = ShellConsole::new(source, sink, options.presentation, interrupts);
+        let mut console = ShellConsole::new(source, sink, options.presentation, interrupts);
+        console.allows_comments = options.strict;
         Self { tool: Box::new(tool), console, options, silent_command: None }
     }
 
@@ -332,7 +333,7 @@ impl Shell {
         }
 
         self.console.record_command(line, &*self.tool)?;
-        if self.is_comment(line) {
+        if self.console.is_comment(line) {
             return Ok(LineOutcome::Nothing);
         }
 
@@ -352,12 +353,6 @@ impl Shell {
         self.console.record_end(LineOutcome::Refused)?;
         self.console.take_write_error()?;
         Ok(LineOutcome::Refused)
-    }
-
-    /// Whether `line` is a `#` comment to skip. Comments are a kmu extension that `--strict`
-    /// enables. Without it, they are rejected at the prompt, as in the real tools.
-    fn is_comment(&self, line: &str) -> bool {
-        self.options.strict && input::words::is_comment(line)
     }
 
     /// Runs a command that has been split into words, and notes it in the journal and the

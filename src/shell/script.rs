@@ -95,7 +95,7 @@ impl Shell {
             return Ok(LineOutcome::Nothing);
         }
         // A `#` in the first column always starts a comment. An indented one needs `--strict`.
-        if text.starts_with('#') || self.is_comment(&text) {
+        if text.starts_with('#') || self.console.is_comment(&text) {
             self.print_unrecorded_notice(Notice::ScriptComment(&text));
             self.console.take_write_error()?;
             return Ok(LineOutcome::Nothing);

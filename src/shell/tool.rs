@@ -255,6 +255,11 @@ pub trait Console {
     /// as commands.
     fn ask(&mut self, question: &str) -> Result<Word, NoAnswer>;
 
+    /// Like [`Console::ask`], but skips comments if `--strict` allows them.
+    fn ask_skipping_comments(&mut self, question: &str) -> Result<Word, NoAnswer> {
+        self.ask(question)
+    }
+
     /// Prompts for a password at the terminal, without echoing it.
     fn ask_hidden(&mut self, question: &str) -> Result<Word, NoAnswer>;
 

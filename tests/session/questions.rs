@@ -3,6 +3,7 @@
 use kmu::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 use kmu::tools::question::Question;
 
+use crate::support::rng::{Rng, repetitions};
 use crate::support::{LOGIN, Scratch};
 
 const OFFICER: &str = "loginHSM CO admin admin_pwd";
@@ -91,4 +92,28 @@ fn command_in_place_of_the_signed_file_fails_a_check_but_a_file_name_does_not() 
         );
         assert_eq!(record("--check").status(), i32::from(is_command), "{answer}");
     }
+}
+
+#[test]
+fn comments_before_a_boolean_answer_have_no_effect_under_strict() {
+    let command = "genSymKey -t 31 -s 32 -l k -sess\nsetAttribute -o 6 -a 1\n";
+    let record = |filler: &str| {
+        let scratch = Scratch::new();
+        let arguments = ["--ephemeral", "--login", "--strict", "record", "r.txt"];
+        let printed = scratch.run(&arguments, format!("{command}{filler}1\n$ keys\n")).succeeded();
+        scratch.run(&["replay", "r.txt"], "").succeeded();
+        printed
+    };
+
+    let expected = record("");
+    let mut rng = Rng::new(0);
+    for _ in 0..repetitions(4) {
+        let lines = ["\n", "#\n", "#0\n", "\t# Keep it.\r\n"];
+        let filler: String = (0..4).map(|_| *rng.pick(&lines)).collect();
+        assert_eq!(record(&filler), expected, "{filler:?}");
+    }
+
+    // The real tool takes the comment for the answer.
+    let printed = Scratch::new().session(&format!("{command}# Keep it.\n1"));
+    assert!(printed.contains("Cfm3SetAttribute returned: 0x32"), "{printed}");
 }

@@ -74,6 +74,7 @@ pub struct ShellConsole {
     source: LineSource,
     sink: Box<dyn Write>,
     presentation: Presentation,
+    pub allows_comments: bool,
     /// The number of lines that were read from a pipe.
     lines_read: usize,
     /// Whether the cursor is still on the prompt's line after a read, because the input and its
@@ -99,6 +100,7 @@ impl ShellConsole {
             source,
             sink,
             presentation,
+            allows_comments: false,
             lines_read: 0,
             is_prompt_line_open: false,
             line: CurrentLine::default(),
@@ -135,6 +137,12 @@ impl ShellConsole {
 
     pub fn is_terminal(&self) -> bool {
         matches!(self.source, LineSource::Terminal(_))
+    }
+
+    /// Whether `line` is a `#` comment to skip. Comments are a kmu extension that `--strict`
+    /// enables. Without it, they are rejected at the prompt, as in the real tools.
+    pub fn is_comment(&self, line: &str) -> bool {
+        self.allows_comments && words::is_comment(line)
     }
 
     /// Prompts for a command line and reads it.
@@ -263,6 +271,15 @@ impl ShellConsole {
         let reader_prompt = self.print_prompt(question);
         self.record_output(question);
         reader_prompt
+    }
+
+    fn read_answer(&mut self, question: &str) -> Result<Word, NoAnswer> {
+        let prompt = self.print_question(question);
+        let answer = match &mut self.source {
+            LineSource::Terminal(terminal) => terminal.ask(prompt, &self.interrupts),
+            _ => self.read_piped(|answer| answer, masked_answer),
+        };
+        self.answer_of(answer)
     }
 
     /// Reads a line of piped input, and echoes it if echo is on.
@@ -409,18 +426,19 @@ impl Console for ShellConsole {
     }
 
     fn ask(&mut self, question: &str) -> Result<Word, NoAnswer> {
-        let prompt = self.print_question(question);
-        let answer = match &mut self.source {
-            LineSource::Terminal(terminal) => terminal.ask(prompt, &self.interrupts),
-            _ => self.read_piped(|answer| answer, masked_answer),
-        };
+        let answer = self.read_answer(question)?;
+        self.record_answer(&answer);
+        Ok(answer)
+    }
 
-        if let Some(recorder) = &mut self.recorder
-            && let Ok(Line::Text(text)) = &answer
-        {
-            recorder.answer(text);
+    fn ask_skipping_comments(&mut self, question: &str) -> Result<Word, NoAnswer> {
+        let mut answer = self.read_answer(question)?;
+        // A comment isn't recorded, because a replay would take it for the answer.
+        while self.is_comment(&answer) {
+            answer = self.read_answer("")?;
         }
-        self.answer_of(answer)
+        self.record_answer(&answer);
+        Ok(answer)
     }
 
     fn ask_hidden(&mut self, question: &str) -> Result<Word, NoAnswer> {

@@ -30,6 +30,12 @@ impl ShellConsole {
         }
     }
 
+    pub fn record_answer(&mut self, answer: &str) {
+        if let Some(recorder) = &mut self.recorder {
+            recorder.answer(answer);
+        }
+    }
+
     /// Notes in the recording that an unrecordable line was omitted.
     pub fn record_omission(&mut self, reason: &str) -> io::Result<()> {
         let Some(recorder) = &mut self.recorder else { return Ok(()) };

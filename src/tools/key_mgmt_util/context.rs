@@ -48,10 +48,11 @@ impl Context<'_> {
     /// Prompts for 0 or 1, and reads it from the same input as the commands.
     pub fn ask_boolean(&mut self) -> Result<bool, NoAnswer> {
         self.sync();
-        let mut answer = self.console.ask(&self.presenter.question(&Reply::AskBoolean))?;
+        let question = self.presenter.question(&Reply::AskBoolean);
+        let mut answer = self.console.ask_skipping_comments(&question)?;
         // Skip blank lines without repeating the prompt, as the real client does.
         while !Question::Boolean.is_answered_by(&answer) {
-            answer = self.console.ask("")?;
+            answer = self.console.ask_skipping_comments("")?;
         }
 
         let Some(value) = Question::Boolean.is_yes(&answer) else {
