@@ -6,6 +6,7 @@ use clap::CommandFactory;
 
 use super::mode::{MODES, RunMode};
 use super::{Cli, ClusterAction, TopCommand};
+use crate::recording::test_files;
 use crate::replay::SCRIPT_OPTIONS;
 use crate::session_options::{is_fault, misspelled_command};
 use crate::shell::completion::suggest::nearest;
@@ -128,10 +129,19 @@ impl Cli {
     /// Suggests a correction for an unrecognized first argument, such as `kmu singlecmd` for
     /// `kmu singelcmd`.
     pub fn suggestion(&self) -> Option<String> {
-        let word = self.mode.first()?.to_str()?;
+        // Piping a test would run it on the stored cluster, where it could delete the user's keys.
+        let path = Path::new(self.mode.first()?);
+        if test_files::is_test(path) {
+            return Some(test_files::command(path));
+        }
+
+        let word = path.to_str()?;
         // Mode names contain no dot or slash, so treat a word with either as a file name, even if
         // the file doesn't exist.
-        if word.contains(['.', '/']) || Path::new(word).is_file() {
+        if word.contains(['.', '/']) || path.is_file() {
+            if path.is_dir() {
+                return Some(test_files::command(path));
+            }
             let word = quoted_path(word);
             return Some(format!("kmu < {word} or kmu scriptfile {word}"));
         }

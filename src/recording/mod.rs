@@ -8,6 +8,7 @@ pub mod line;
 pub mod lookalike;
 pub mod prompt;
 pub mod settings;
+pub(crate) mod test_files;
 
 use std::io;
 use std::path::Path;

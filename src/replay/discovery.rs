@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use super::scratch_dir::copied_names;
 use super::{Diagnostic, ReplayOptions};
 use crate::recording::line::UNFINISHED;
-use crate::recording::{LineKind, MAX_LENGTH, Recording, has_suffix, prompt};
+use crate::recording::{LineKind, MAX_LENGTH, Recording, has_suffix, prompt, test_files};
 use crate::shell::output::messages::without_passwords;
 use kmu_cluster_setup::text::utf8;
 
@@ -29,9 +29,19 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
     }
     let mut candidates = Vec::new();
     search(path, &mut HashSet::new(), &mut candidates);
+    let has_tests = candidates.iter().any(|(file, _)| test_files::is_script(file));
+    candidates.retain(|(file, action)| has_suffix(file) || matches!(action, Action::Fail(_)));
 
     // Not every `*.txt` file is a recording: some are the input files of other recordings.
     let survey = Survey::of(&candidates, options);
+    if has_tests && survey.recordings.is_empty() {
+        let reason = format!(
+            "this directory has golden tests, but no recordings; use: {}",
+            test_files::command(path)
+        );
+        return vec![(path.to_owned(), Action::Fail(Diagnostic::without_line(reason)))];
+    }
+
     let mut actions = Vec::new();
     for (file, search_result) in candidates {
         let is_unreadable_directory = matches!(search_result, Action::Fail(_));
@@ -101,8 +111,8 @@ impl Survey {
     }
 }
 
-/// Recursively collects `*.txt` files, ignoring case. Symbolic links are followed, so `visited`
-/// guards against cycles.
+/// Recursively collects `*.txt` and `*.kmu` files, ignoring case. Symbolic links are followed, so
+/// `visited` guards against cycles.
 fn search(directory: &Path, visited: &mut HashSet<PathBuf>, files: &mut Vec<(PathBuf, Action)>) {
     if let Ok(resolved) = directory.canonicalize()
         && !visited.insert(resolved)
@@ -124,7 +134,7 @@ fn search(directory: &Path, visited: &mut HashSet<PathBuf>, files: &mut Vec<(Pat
         // file type too, so that a subdirectory isn't silently skipped.
         if path.is_dir() || entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             search(&path, visited, files);
-        } else if has_suffix(&path) {
+        } else if has_suffix(&path) || test_files::is_script(&path) {
             files.push((path, Action::Replay));
         }
     }

@@ -1,6 +1,8 @@
 //! Suggests likely causes of a failed replay, such as a missing setting or a no-break space pasted
 //! from a document.
 
+use std::path::Path;
+
 use super::Diagnostic;
 use super::compare::{Hunk, compare_step, has_differences};
 use super::input::{self, RecordedLogin};
@@ -12,7 +14,7 @@ use super::player::MGMT_UTIL;
 use super::roles::RoleMap;
 use super::step::{ReplayStep, StepAction};
 use crate::recording::lookalike::{Lookalike, conflict_markers};
-use crate::recording::{Recording, prompt};
+use crate::recording::{Recording, prompt, test_files};
 use crate::shell::input::secrets::MASK;
 use crate::shell::input::words::{quoted, split};
 use crate::shell::inspect::program_hint;
@@ -119,9 +121,18 @@ fn is_command_without_prompt(line: &str) -> bool {
     is_command && !is_prose
 }
 
-/// Appends likely causes to an error: a merge conflict, or a typographic character, such as a
-/// no-break space, that was pasted into the recording.
-pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnostic {
+/// Appends likely causes to an error: `file` is a golden test, has a merge conflict, or has a
+/// pasted typographic character, such as a no-break space.
+pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording, file: &Path) -> Diagnostic {
+    if test_files::is_script(file) {
+        let advice = test_files::advice(file);
+        if recording.lines().iter().all(|line| prompt::strip_any_prompt(line).is_none()) {
+            return Diagnostic::without_line(format!("this isn't a recording; {advice}"));
+        }
+        // A recording can have any name, so its error may still apply.
+        diagnostic.reason += &format!("\n{advice}");
+    }
+
     for (line, number) in recording.lines().iter().zip(1..) {
         if may_have_caused(&diagnostic, line, number)
             && let Some(cause) = describe_line(line, number)

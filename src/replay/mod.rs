@@ -248,7 +248,7 @@ fn replay_one(
     session: &SessionOptions,
 ) -> Result<ReplayStatus, Diagnostic> {
     let recording = Recording::read(&report.file)?;
-    let add_cause = |diagnostic| hints::with_cause(diagnostic, &recording);
+    let add_cause = |diagnostic| hints::with_cause(diagnostic, &recording, &report.file);
     let plan = plan::read(&recording).map_err(add_cause)?;
     report.warnings.clone_from(&plan.warnings);
     if !plan.has_commands() {

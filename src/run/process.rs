@@ -12,6 +12,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 use std::{fmt, io, thread};
 
+use crate::recording::test_files;
 use kmu_client::posix::start_in_new_session;
 use nix::errno::Errno;
 use nix::sys::signal::{self, Signal};
@@ -323,6 +324,9 @@ pub fn while_none_starts<T>(write: impl FnOnce() -> T) -> T {
 pub fn advice(program: &Path, cause: &io::Error) -> String {
     if !program.is_file() {
         return String::new();
+    }
+    if test_files::is_test(program) {
+        return format!("; {}", test_files::advice(program));
     }
 
     let is_bare_name = program.parent() == Some(Path::new(""));

@@ -109,3 +109,36 @@ fn attempt_to_change_a_label_leads_to_the_tool_that_can() {
     let found = shell(&scratch, &format!("{kmu} findKey -l new")).succeeded();
     assert!(found.contains("Total number of keys present 1"), "{found}");
 }
+
+#[test]
+fn only_kmu_test_is_suggested_for_a_golden_test() {
+    let scratch = machine();
+    scratch.create_private_dir("my tests");
+    scratch.write("my tests/a.kmu", "$ ls\n# kmu: --login\nfindKey\n");
+    scratch.write("my tests/pasted.kmu", "# kmu: --login\nCommand:  findKey\n");
+    scratch.write("my tests/message.txt", "hello\n");
+    shell(&scratch, "kmu test --bless 'my tests'").succeeded();
+
+    for script in [
+        "kmu my*/a.kmu",
+        "kmu --strict my*/a.golden",
+        "kmu my*/",
+        "kmu replay my*/a.kmu",
+        "kmu replay my*/pasted.kmu",
+        "kmu replay --bless .",
+        "kmu record --ephemeral my*/a.kmu",
+        "echo findKey | kmu record --ephemeral --check my*/a.kmu",
+        "kmu run my*/a.kmu",
+        "kmu sweep my*/a.kmu",
+    ] {
+        let errors = shell(&scratch, script).stderr();
+        for unwanted in ["kmu <", "scriptfile", "kmu record", "--force", "chmod"] {
+            assert!(!errors.contains(unwanted), "{script}: {errors}");
+        }
+        let path = suggestion(&scratch, script, "kmu test ");
+        shell(&scratch, &format!("kmu test {}", path.trim_end_matches('?'))).succeeded();
+    }
+
+    shell(&scratch, "echo listUsers | kmu record --ephemeral r.kmu && kmu replay r.kmu")
+        .succeeded();
+}

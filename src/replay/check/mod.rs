@@ -75,7 +75,8 @@ fn run_and_compare(
         return Err(Diagnostic::without_line("no such recording; to create it, omit --check"));
     }
     let recording = Recording::read(&report.file)?;
-    let plan = plan::read(&recording).map_err(|error| hints::with_cause(error, &recording))?;
+    let plan = plan::read(&recording)
+        .map_err(|error| hints::with_cause(error, &recording, &report.file))?;
     report.warnings.clone_from(&plan.warnings);
 
     let wrong_tool = match (tool, plan.mgmt_util) {

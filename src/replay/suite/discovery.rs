@@ -8,10 +8,9 @@ use std::path::{Path, PathBuf};
 use walkdir::{DirEntry, WalkDir};
 
 use super::golden;
+use crate::recording::test_files::{GOLDEN_EXTENSION, SCRIPT_EXTENSION, is_script};
 use crate::replay::Diagnostic;
 use kmu_cluster_setup::own::directory;
-
-const EXTENSION: &str = "kmu";
 
 /// A script, which is missing if only its golden file is left, or else a path with an `error`.
 pub struct Found {
@@ -87,11 +86,11 @@ fn search(root: &Path) -> Vec<Found> {
 /// Returns the test that has `file` as its script or its golden file.
 fn test_of(file: &Path) -> Option<Found> {
     let extension = file.extension()?;
-    let script = file.with_extension(EXTENSION);
-    if extension == EXTENSION || (extension == golden::EXTENSION && script.is_file()) {
+    let script = file.with_extension(SCRIPT_EXTENSION);
+    if extension == SCRIPT_EXTENSION || (extension == GOLDEN_EXTENSION && script.is_file()) {
         return Some(Found { path: script, error: None });
     }
-    if extension.eq_ignore_ascii_case(EXTENSION) {
+    if is_script(file) {
         return Some(Found::error(file, "a script's name must end in lowercase .kmu; rename it"));
     }
 

@@ -6,13 +6,12 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use crate::files::write_file::{NewFile, Readers};
+use crate::recording::test_files::GOLDEN_EXTENSION;
 use crate::recording::{MAX_LENGTH, MAX_LINES};
 use crate::replay::{Diagnostic, cleanup};
 use kmu_cluster_setup::read_whole::read_whole;
 use kmu_cluster_setup::text::utf8;
 use zeroize::Zeroizing;
-
-pub const EXTENSION: &str = "golden";
 
 /// Tells kmu's golden files from those of other programs.
 pub const FIRST_LINE: &str = "# Written by kmu test --bless. Don't edit.";
@@ -26,7 +25,7 @@ pub struct GoldenFile {
 
 impl GoldenFile {
     pub fn of(script: &Path) -> Self {
-        Self { path: script.with_extension(EXTENSION) }
+        Self { path: script.with_extension(GOLDEN_EXTENSION) }
     }
 
     /// Returns the [`normalized`] text, or `None` if the file is missing.
@@ -81,7 +80,7 @@ impl fmt::Display for GoldenFile {
 
 /// Whether `path` is a golden file that `kmu test` wrote.
 pub fn is_ours(path: &Path) -> io::Result<bool> {
-    if path.extension() != Some(EXTENSION.as_ref()) || !path.is_file() {
+    if path.extension() != Some(GOLDEN_EXTENSION.as_ref()) || !path.is_file() {
         return Ok(false);
     }
     let mut head = Vec::new();

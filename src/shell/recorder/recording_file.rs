@@ -12,6 +12,7 @@ use std::path::Path;
 use crate::files::descriptor;
 use crate::files::write_file::{NewFile, Readers};
 use crate::recording::line::{STREAM_END, STREAM_START, UNFINISHED};
+use crate::recording::test_files;
 use crate::shell::output::messages::warn;
 use kmu_cluster_setup::own;
 
@@ -156,7 +157,12 @@ impl Target {
         let has_content = path.metadata().is_ok_and(|file| file.is_file() && file.len() > 0);
         if has_content {
             if !force {
-                let reason = "the file already exists; use --force to replace it";
+                let advice = if test_files::is_test(path) {
+                    test_files::advice(path)
+                } else {
+                    String::from("use --force to replace it")
+                };
+                let reason = format!("the file already exists; {advice}");
                 return Err(io::Error::new(io::ErrorKind::AlreadyExists, reason));
             }
             return Self::replacing(path);
