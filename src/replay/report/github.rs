@@ -14,15 +14,15 @@ use kmu_cluster_setup::own::directory;
 /// Returns one annotation per error, mismatched command and warning, in that order.
 pub fn annotations(report: &ReplayReport) -> Vec<String> {
     let file = file_property(report);
+    if let Some(reason) = report.missing_golden() {
+        return vec![annotate_diagnostic("error", &file, &reason)];
+    }
 
     let mut lines = Vec::new();
     if let Some(error) = report.error() {
         lines.push(annotate_diagnostic("error", &file, error));
     }
     if let ReplayStatus::Different(differences) = &report.status {
-        if let Some(summary) = &report.summary {
-            lines.push(annotate_diagnostic("error", &file, &Diagnostic::without_line(summary)));
-        }
         for difference in differences {
             let heading = match difference.kind {
                 DifferenceKind::Output => "The output differs",

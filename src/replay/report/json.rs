@@ -27,7 +27,7 @@ pub fn object(report: &ReplayReport) -> String {
         "warnings": report.warnings.iter().map(diagnostic).collect::<Value>(),
         "hints": report.hints,
     });
-    if let Some(failure) = &report.script_failure {
+    if let Some(failure) = report.missing_golden().as_ref().or(report.script_failure.as_ref()) {
         object["errors"] = json!([diagnostic(failure)]);
     }
     if !report.failed_output.is_empty() {

@@ -135,6 +135,18 @@ impl ReplayReport {
             || differences.iter().any(|difference| difference.kind != DifferenceKind::Output)
     }
 
+    /// Why the test fails, if its golden file is missing.
+    fn missing_golden(&self) -> Option<Diagnostic> {
+        let ReplayStatus::Different(_) = self.status else { return None };
+        let summary = Diagnostic::without_line(self.summary.as_ref()?);
+        Some(self.script_failure.clone().unwrap_or(summary))
+    }
+
+    /// The warnings to print. A missing golden file has no diff to show them with.
+    fn shown_warnings(&self) -> &[Diagnostic] {
+        if self.missing_golden().is_some() { &[] } else { &self.warnings }
+    }
+
     fn error(&self) -> Option<&Diagnostic> {
         if let ReplayStatus::Error(diagnostic) = &self.status { Some(diagnostic) } else { None }
     }
@@ -163,7 +175,7 @@ impl<'a> Reporter<'a> {
     /// Prints one recording's result, and keeps it for the summary.
     pub fn add(&mut self, mut report: ReplayReport) -> io::Result<()> {
         let name = escape_controls(&report.name());
-        for diagnostic in report.warnings.iter().chain(report.error()) {
+        for diagnostic in report.shown_warnings().iter().chain(report.error()) {
             // Either "FILE, line 3: …" or "FILE: …".
             let separator = if diagnostic.line.is_some() { "," } else { ":" };
             report_error(&format_args!("{name}{separator} {diagnostic}"));

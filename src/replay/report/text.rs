@@ -12,6 +12,7 @@ use crate::replay::{Diagnostic, ReplayOptions, ReplayResult, Subcommand};
 use crate::session_options::SessionOptions;
 use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::output::escape::escape_controls;
+use crate::shell::output::messages::without_passwords;
 use crate::shell::output::wrap;
 use crate::shell::quoting::quoted;
 
@@ -49,6 +50,7 @@ pub fn report(report: &ReplayReport, style: TextStyle) -> String {
     }
 
     match &report.status {
+        _ if report.missing_golden().is_some() => {}
         ReplayStatus::Different(differences) => text += &details(report, differences, style),
         ReplayStatus::Rewritten(changes) if !report.is_denied() => {
             text += &details(report, changes, style)
@@ -228,10 +230,10 @@ pub fn summary(
     if reports.len() > 1 {
         text += &counts(reports, options.subcommand);
         let failed = reports.iter().filter(|report| report.result() != ReplayResult::Same);
-        let names: String =
-            failed.map(|report| format!("  {}\n", escape_controls(&report.name()))).collect();
-        if !names.is_empty() {
-            text += &format!("Failed:\n{names}");
+        let lines: String =
+            failed.map(|report| failure_entry(report, options.subcommand)).collect();
+        if !lines.is_empty() {
+            text += &format!("Failed:\n{lines}");
         }
     }
 
@@ -246,6 +248,19 @@ pub fn summary(
         }
     }
     text
+}
+
+/// Formats a line of the final list of failures.
+fn failure_entry(report: &ReplayReport, subcommand: Subcommand) -> String {
+    let name = escape_controls(&report.name());
+    let reason = match (subcommand, &report.status) {
+        (Subcommand::Test, ReplayStatus::Different(differences)) => reason(report, differences),
+        (Subcommand::Test, ReplayStatus::Error(error)) => {
+            escape_controls(&without_passwords(&error.to_string()))
+        }
+        _ => return format!("  {name}\n"),
+    };
+    format!("  {name}: {reason}\n")
 }
 
 /// Formats the advice to update `files` with `--bless`.

@@ -110,11 +110,27 @@ fn only_a_curve_that_the_real_tool_refuses_gets_a_warning() {
     }
 }
 
+#[test]
+fn missing_golden_file_gets_one_line_and_one_annotation() {
+    let scratch = suite(format!("{ROOT}genECCKeyPair -i 2 -l a -id -nex\n"));
+    let finished =
+        Finished(scratch.command(&["test"]).env("GITHUB_ACTIONS", "true").output().unwrap());
+    let expected = "FAIL  tests/a.kmu: tests/a.golden is missing\n\
+                    ::error file=tests/a.kmu,line=1::tests/a.golden is missing\n\
+                    To accept the new output: kmu test --bless tests/a.kmu\n";
+    assert_eq!((finished.status(), finished.stderr() + &finished.stdout()), (1, expected.into()));
+
+    let report: Value = test(&scratch, &["--output", "json"]).1.parse().unwrap();
+    assert_eq!(report["errors"], json!([{"line": null, "message": "tests/a.golden is missing"}]));
+    assert_eq!(report["differences"].as_array().unwrap().len(), 4);
+    assert_eq!(report["warnings"][0]["line"], 3);
+}
+
 /// Four tests: one passes, one is invalid, one has a failing command, and one is new.
 fn mixed_suite() -> Scratch {
     let scratch = suite(ROOT);
     bless(&scratch);
-    scratch.write("tests/b.kmu", "\n#kmu:\n");
+    scratch.write("tests/b.kmu", "\n# kmu:\n");
     scratch.write("tests/c.kmu", "\n\n$ cmp message a.kmu\n");
     scratch.write("tests/d.kmu", "$ ls\n");
     scratch
@@ -125,7 +141,8 @@ fn bad_test_does_not_stop_the_others() {
     let scratch = mixed_suite();
     let (status, printed) = test(&scratch, &[]);
     let end = "FAIL  tests/d.kmu: tests/d.golden is missing\n1 passed, 3 failed\n\
-               Failed:\n  tests/b.kmu\n  tests/c.kmu\n  tests/d.kmu\n\
+               Failed:\n  tests/b.kmu: the script has no commands, so it tests nothing\n  \
+               tests/c.kmu: line 3: $ cmp failed\n  tests/d.kmu: tests/d.golden is missing\n\
                To accept the new output: kmu test --bless tests/d.kmu\n";
     assert!(status == 2 && printed.ends_with(end), "{printed}");
 
