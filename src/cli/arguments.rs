@@ -8,7 +8,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::Path;
 
 use clap::builder::Resettable;
-use clap::error::{ContextKind, ErrorKind};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::parser::ValueSource;
 use clap::{Arg, Command, CommandFactory, FromArgMatches};
 
@@ -196,6 +196,9 @@ fn exit_with_usage(mut error: clap::Error, arguments: &[OsString], subcommand: &
         // Remove clap's tip to put `--` before the unknown option. Following it would turn that
         // option into a file name.
         error.remove(ContextKind::Suggested);
+        if subcommand == TEST {
+            suggest_test_option(&mut error);
+        }
     }
 
     let is_usage_error = error.use_stderr();
@@ -207,6 +210,21 @@ fn exit_with_usage(mut error: clap::Error, arguments: &[OsString], subcommand: &
         note_rejection();
     }
     exit_with(&error)
+}
+
+/// Points from an unknown option to `--bless`, unless it resembles one that `kmu test` accepts.
+fn suggest_test_option(error: &mut clap::Error) {
+    if let Some(ContextValue::String(similar)) = error.get(ContextKind::SuggestedArg) {
+        let name = similar.trim_start_matches('-');
+        let is_global = Cli::command().get_arguments().any(|option| option.get_id() == name);
+        if !is_global || global_options_used_by(TEST).contains(&name) {
+            return;
+        }
+    }
+
+    error.remove(ContextKind::SuggestedArg);
+    let tip = "to update the golden files, use '--bless'";
+    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
 }
 
 /// Hides each global option from the help of the subcommands that accept it but don't use it.

@@ -58,7 +58,7 @@ use presentation::{Input, Persona, Screen};
 use recorder::{Header, Recorder};
 use signals::interrupt::Interrupts;
 use terminal::Terminal;
-use tool::{Console, LineOutcome, Notice, Tool};
+use tool::{Console, LineOutcome, Notice, TRAILING_COMMENT_HINT, Tool};
 
 const CONTINUES_AFTER_EXIT: &str =
     "the input continues after the session's end, and the rest wasn't run";
@@ -382,6 +382,14 @@ impl Shell {
         }
 
         self.console.record_end(outcome)?;
+
+        // This hint quotes nothing, so it needn't be withheld from a line that may hold a password.
+        let is_omitted =
+            self.console.recorder().is_some_and(|recorder| recorder.omission().is_some());
+        if (!outcome.is_success() || is_omitted) && self.tool.has_trailing_comment(words) {
+            self.console.warn(TRAILING_COMMENT_HINT);
+        }
+
         self.console.interrupts().end_wait();
         self.console.take_write_error()?;
         Ok(outcome)

@@ -28,6 +28,9 @@ pub fn comment_hint() -> Hint {
         .with_cause(cause)
 }
 
+/// The hint shown when a line that fails ends with what looks like a comment.
+pub(crate) const TRAILING_COMMENT_HINT: &str = "a # comment needs its own line";
+
 /// An emulated client tool, which runs commands and supplies its prompts and messages. The shell
 /// handles input, output, history and recording.
 pub trait Tool {
@@ -114,6 +117,11 @@ pub trait Tool {
     /// Like `secrecy`, for echoing a line that may continue an unfinished command.
     fn echo_secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
         self.secrecy(words)
+    }
+
+    /// Whether an argument starts with `#` where the command takes no such value.
+    fn has_trailing_comment(&self, _words: &[Word]) -> bool {
+        false
     }
 
     /// Masks the words in a comment that look like passwords.

@@ -1,7 +1,7 @@
 //! The questions that the SDK 3 tools ask while a command runs, and the lines that answer them.
 
 use crate::shell::input::words::is_comment;
-use crate::shell::tool::Console;
+use crate::shell::tool::{Console, TRAILING_COMMENT_HINT};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Question {
@@ -82,6 +82,9 @@ impl Question {
             "{what} is read as an invalid answer and doesn't run; first answer {:?}",
             self.prompt()
         ));
+        if name.is_none() && line.split_whitespace().nth(1).is_some_and(is_comment) {
+            console.warn(TRAILING_COMMENT_HINT);
+        }
 
         let failure = "its question wasn't answered";
         console.note_unmet(failure);

@@ -7,6 +7,7 @@ use clap::{CommandFactory, FromArgMatches, Parser};
 use crate::replay::{Diagnostic, ScriptTool};
 use crate::session_options::{SessionOptions, misspelled_command};
 use crate::shell::input::words::{self, Word};
+use crate::shell::tool::TRAILING_COMMENT_HINT;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
 
@@ -74,6 +75,9 @@ impl Header {
             .map_err(|error| Diagnostic::at(number, without_usage(&error)))?;
 
         let HeaderOptions { session, login, tool } = &self.options;
+        if tool.iter().any(|word| words::is_comment(word)) {
+            return Err(Diagnostic::at(number, TRAILING_COMMENT_HINT));
+        }
         let is_tool =
             |name: &String| name == key_mgmt_util::NAME || name == cloudhsm_mgmt_util::NAME;
         if tool.len() > 1 || !tool.iter().all(is_tool) {

@@ -3,12 +3,15 @@
 use std::io;
 
 use super::script::ScriptLine;
-use crate::recording::LineKind;
+use crate::recording::{LineKind, prompt};
 use crate::replay::script_runner::FinishedLine;
 use crate::replay::{Diagnostic, ScriptTool};
-use crate::shell::tool::LineOutcome;
+use crate::shell::tool::{LineOutcome, TRAILING_COMMENT_HINT};
 use crate::shell::{Explanation, Shell, inspect};
+use crate::tools::cloudhsm_mgmt_util::commands::login_type;
 use crate::tools::question::Question;
+use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
+use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;
 
 /// Starts the line that shows a command's syntax. `cloudhsm_mgmt_util` has no other usage text.
@@ -48,6 +51,9 @@ pub fn judge(
     shell: &mut Shell,
 ) -> Result<(), Stop> {
     let Explanation { reasons: mut hints, usage_lines } = shell.explanation();
+    if let Some(other) = intended_tool(&line.text, tool) {
+        hints.push(format!("to use {other}, start a session with \"# kmu: {other}\""));
+    }
     if let Some(omission) = shell.recorder()?.omission() {
         let reason = format!("a golden file can't hold this line: {omission}");
         match &shell.current_line().command {
@@ -111,6 +117,9 @@ pub fn judge(
                 return Ok(());
             }
 
+            if marker.text.contains(" #") {
+                hints.push(TRAILING_COMMENT_HINT.to_owned());
+            }
             if has_syntax {
                 hints.push(String::from("usage text counts only for \"# fails: Syntax\""));
             }
@@ -121,6 +130,31 @@ pub fn judge(
     let command = current.command.as_deref().unwrap_or("the command");
     let reason = Diagnostic::at(line.number, format!("{command} {problem}"));
     Err(Stop::Failure { reason, output: abridged(output, usage_lines), hints })
+}
+
+/// Returns the other tool's name if only that tool has this command, or this form of `loginHSM`.
+fn intended_tool(line: &str, tool: &ScriptTool) -> Option<&'static str> {
+    let mut words = prompt::strip_any_prompt(line).unwrap_or(line).split_whitespace();
+    let name = words.next()?;
+    let (fits_key_mgmt_util, fits_mgmt_util) = match key_mgmt_util::commands::find(name) {
+        Some(command) if command.operation == Operation::Login => {
+            let argument = words.next()?;
+            (command.flag(argument).is_some(), login_type(argument).is_some())
+        }
+        Some(_) => (true, cloudhsm_mgmt_util::is_command(name)),
+        None if key_mgmt_util::commands::is_built_in_command(name) => return None,
+        None => (false, cloudhsm_mgmt_util::commands::named(name).is_some()),
+    };
+
+    match tool {
+        ScriptTool::KeyMgmtUtil if fits_mgmt_util && !fits_key_mgmt_util => {
+            Some(cloudhsm_mgmt_util::NAME)
+        }
+        ScriptTool::MgmtUtil(..) if fits_key_mgmt_util && !fits_mgmt_util => {
+            Some(key_mgmt_util::NAME)
+        }
+        _ => None,
+    }
 }
 
 /// Folds the `usage_lines` at the end of a command's output, and the middle of a long wait.

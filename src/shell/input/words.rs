@@ -148,6 +148,17 @@ pub fn is_comment(line: &str) -> bool {
     line.trim_start_matches([' ', '\t']).starts_with('#')
 }
 
+/// Whether a command is followed by a comment. The words at the indexes in `values` may start with
+/// `#`, as a label or a password can.
+pub(crate) fn has_trailing_comment(words: &[Word], values: &[usize]) -> bool {
+    for (at, word) in words.iter().enumerate() {
+        if word.as_str() == "#" || (is_comment(word) && !values.contains(&at)) {
+            return at > 0;
+        }
+    }
+    false
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -15,7 +15,7 @@ use super::wording::FAREWELL;
 use crate::recording::prompt;
 use crate::shell::completion::Completer;
 use crate::shell::input::secrets::{HistoryEntry, Secrecy};
-use crate::shell::input::words::{Word, asks_for_help, is_comment, quoted};
+use crate::shell::input::words::{Word, asks_for_help, has_trailing_comment, is_comment, quoted};
 use crate::shell::journal::note_convenience;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::warn_of_replay;
@@ -298,6 +298,14 @@ impl Tool for CloudhsmMgmtUtil {
 
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
         secrets::secrecy(words)
+    }
+
+    fn has_trailing_comment(&self, words: &[Word]) -> bool {
+        let Some((name, arguments)) = words.split_first() else { return false };
+        let Lookup::Command(command) = commands::find(name) else { return false };
+
+        let values: Vec<_> = command.values(arguments).map(|(at, _)| at + 1).collect();
+        has_trailing_comment(words, &values)
     }
 
     fn masked_comment(&self, text: &str) -> String {

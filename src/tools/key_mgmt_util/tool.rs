@@ -17,7 +17,7 @@ use crate::recording::{line, prompt};
 use crate::shell::Hint;
 use crate::shell::completion::Completer;
 use crate::shell::input::secrets::{HistoryEntry, Secrecy};
-use crate::shell::input::words::Word;
+use crate::shell::input::words::{Word, has_trailing_comment};
 use crate::shell::inspect::Inspection;
 use crate::shell::journal::{self, Replaced, ValueKind};
 use crate::shell::output::progress::ProgressHook;
@@ -208,6 +208,11 @@ impl Tool for KeyMgmtUtil {
             return Some(vec![Secrecy::Plain; words.len()]);
         }
         secrets::secrecy(words)
+    }
+
+    fn has_trailing_comment(&self, words: &[Word]) -> bool {
+        let values: Vec<_> = flag_values(words).map(|(at, _)| at).collect();
+        self.inspection(words).is_none() && has_trailing_comment(words, &values)
     }
 
     fn masked_comment(&self, text: &str) -> String {

@@ -2,6 +2,7 @@
 //! equals the golden file.
 
 mod files;
+mod hints;
 mod properties;
 mod reports;
 mod scripts;
