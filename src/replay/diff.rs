@@ -2,10 +2,10 @@
 
 use similar::ChangeTag;
 
+use super::compare::roles::RoleMap;
 use super::compare::{Hunk, compare_step, has_differences, operations};
 use super::plan::Plan;
 use super::playback::StepResult;
-use super::roles::RoleMap;
 use super::step::ReplayStep;
 use crate::recording::Recording;
 use crate::tools::passwords::TranscriptMask;

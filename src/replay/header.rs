@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use toml::{Table, Value};
 use zeroize::Zeroizing;
 
-use super::tokenize::{created_handles, has_varying_values};
+use super::compare::tokenize::{created_handles, has_varying_values};
 use crate::hexadecimal;
 use crate::recording::line::setting;
 use crate::session_options::{ClockChoice, SessionOptions};

@@ -3,16 +3,15 @@
 
 use std::path::Path;
 
-use super::Diagnostic;
+use super::compare::match_mode::MatchMode;
+use super::compare::roles::RoleMap;
 use super::compare::{Hunk, compare_step, has_differences};
 use super::input::{self, RecordedLogin};
-use super::match_mode::MatchMode;
-use super::mgmt_input;
 use super::plan::Plan;
 use super::playback::{Playback, StepResult};
 use super::player::MGMT_UTIL;
-use super::roles::RoleMap;
 use super::step::{ReplayStep, StepAction};
+use super::{Diagnostic, mgmt_input};
 use crate::recording::lookalike::{Lookalike, conflict_markers};
 use crate::recording::{Recording, prompt, test_files};
 use crate::shell::input::secrets::MASK;

@@ -3,8 +3,8 @@
 
 use std::path::Path;
 
+use super::compare::roles::RoleMap;
 use super::error::{EscapingPath, InputError};
-use super::roles::RoleMap;
 use super::step::ReplayStep;
 use crate::shell::input::secrets::{MASK, SHORT_MASK};
 use crate::shell::input::words::{self, Word};
@@ -324,7 +324,7 @@ pub fn check_path(name: &str) -> Result<(), EscapingPath> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::replay::match_mode::MatchModes;
+    use crate::replay::compare::match_mode::MatchModes;
     use crate::replay::step::StepAction;
     use kmu_hsm::settings::Settings;
 

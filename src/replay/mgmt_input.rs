@@ -3,9 +3,9 @@
 
 use std::path::{Path, PathBuf};
 
+use super::compare::roles::RoleMap;
 use super::error::{EscapingPath, InputError};
 use super::input::{CommandInput, RecordedLogin, WRONG_PASSWORD, check_path, handle, word};
-use super::roles::RoleMap;
 use super::step::ReplayStep;
 use crate::shell::input::secrets::{MASK, SHORT_MASK};
 use crate::shell::input::words::{self, Word};

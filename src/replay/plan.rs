@@ -1,7 +1,7 @@
 //! Parses a recording into a plan: the cluster's settings, followed by the steps to run.
 
+use super::compare::match_mode::{MatchMode, MatchModes};
 use super::error::SettingError;
-use super::match_mode::{MatchMode, MatchModes};
 use super::step::{ReplayStep, StepAction, Terminator};
 use super::{Diagnostic, settings};
 use crate::recording::line::LEFT_OUT;

@@ -1,10 +1,10 @@
 //! The results of running a recording: what each step printed, and how that differs.
 
+use super::compare::roles::RoleMap;
 use super::compare::{Hunk, has_differences};
 use super::faults::UntriggeredFaults;
 use super::plan::Plan;
 use super::prepared_keys::Guesses;
-use super::roles::RoleMap;
 use super::step::ReplayStep;
 use crate::shell::Explanation;
 use crate::shell::tool::LineOutcome;

@@ -5,7 +5,7 @@
 //! first appears in output, that output identifies the key. If it first appears as an argument, the
 //! replay tries one key, and starts over with another if the output doesn't match.
 
-use super::roles::RoleMap;
+use super::compare::roles::RoleMap;
 use crate::tools::key_mgmt_util::output::Item::Handles;
 use kmu_hsm::names::FIRST_SERIAL;
 

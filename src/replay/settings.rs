@@ -1,7 +1,7 @@
 //! Detects comments that look like misspelled settings.
 
+use super::compare::match_mode::{MatchMode, MatchModes};
 use super::error::SettingError;
-use super::match_mode::{MatchMode, MatchModes};
 use crate::recording::settings::{MODE_SETTINGS, SETUP_SETTINGS};
 use crate::session_options::is_fault;
 use crate::tools::find_command;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use super::match_mode::MatchModes;
+use super::compare::match_mode::MatchModes;
 use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::key_mgmt_util::output::varying::{KEY_MATERIAL, is_bytes, reports};
 use kmu_hsm::return_code::ReturnCode;

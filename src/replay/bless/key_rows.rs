@@ -2,9 +2,9 @@
 
 use crate::recording::{EditedLine, LineKind, Recording};
 use crate::replay::compare::has_differences;
-use crate::replay::match_mode::MatchMode;
+use crate::replay::compare::match_mode::MatchMode;
+use crate::replay::compare::roles::RoleMap;
 use crate::replay::playback::StepResult;
-use crate::replay::roles::RoleMap;
 use crate::replay::step::ReplayStep;
 use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::key_table;

@@ -5,10 +5,10 @@ use std::collections::HashMap;
 
 use crate::replay::Diagnostic;
 use crate::replay::compare::has_differences;
+use crate::replay::compare::tokenize::created_handles;
 use crate::replay::plan::Plan;
 use crate::replay::playback::{HandleArgument, Playback};
 use crate::replay::step::StepAction;
-use crate::replay::tokenize::created_handles;
 use crate::session_options::SessionOptions;
 
 /// Identifies a key across runs.

@@ -10,13 +10,13 @@ use std::io::Write;
 use std::path::Path;
 
 use super::compare::compare_step;
+use super::compare::match_mode::MatchMode;
+use super::compare::roles::RoleMap;
 use super::context::ReplayContext;
 use super::diff::{self, Difference, DifferenceKind};
-use super::match_mode::MatchMode;
 use super::plan::{self, Plan};
 use super::playback::StepResult;
 use super::report::{ReplayReport, ReplayStatus, ReportStyle, Reporter};
-use super::roles::RoleMap;
 use super::script_runner::ScriptTool;
 use super::step::{StepAction, Terminator};
 use super::{

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use crate::recording::{self, Recording};
+use crate::replay::compare::key_length;
 use crate::replay::context::ReplayContext;
 use crate::replay::error::{EscapingPath, FileError};
 use crate::replay::faults::{InjectedFaults, UntriggeredFaults};
@@ -10,7 +11,7 @@ use crate::replay::header::{ClusterAge, faults_in, header};
 use crate::replay::plan::{self, Plan};
 use crate::replay::scratch_dir::ScratchDir;
 use crate::replay::script_runner::{FinishedLine, ScriptRunner, ScriptTool};
-use crate::replay::{Diagnostic, key_length, system_error};
+use crate::replay::{Diagnostic, system_error};
 use crate::shell::input::line::Line;
 use crate::shell::memory_io::MemoryIo;
 use crate::shell::recorder::Header;

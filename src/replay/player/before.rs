@@ -2,11 +2,11 @@
 
 use super::{MGMT_UTIL, Player};
 use crate::replay::Diagnostic;
+use crate::replay::compare::match_mode::MatchMode;
+use crate::replay::compare::tokenize::handles_in;
 use crate::replay::input::{self, CommandInput};
-use crate::replay::match_mode::MatchMode;
 use crate::replay::plan::Plan;
 use crate::replay::step::StepAction;
-use crate::replay::tokenize::handles_in;
 use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::key_mgmt_util::output::varying::without_key_material;
 

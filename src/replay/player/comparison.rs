@@ -2,13 +2,13 @@
 
 use super::Player;
 use crate::hexadecimal;
-use crate::replay::compare::{compare_step, has_differences};
-use crate::replay::match_mode::{MatchMode, MatchModes};
+use crate::replay::compare::match_mode::{MatchMode, MatchModes};
+use crate::replay::compare::tokenize::{created_handles, handles_in};
+use crate::replay::compare::{compare_step, has_differences, key_length};
 use crate::replay::playback::StepResult;
 use crate::replay::scratch_dir::split;
 use crate::replay::step::{ReplayStep, StepAction};
-use crate::replay::tokenize::{created_handles, handles_in};
-use crate::replay::{Diagnostic, input, key_length, system_error};
+use crate::replay::{Diagnostic, input, system_error};
 use crate::shell::inspect::{self, Inspection};
 use crate::tools::key_mgmt_util::output::Item;
 use kmu_hsm::key::Key;

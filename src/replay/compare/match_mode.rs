@@ -1,7 +1,7 @@
 //! How values that vary between runs are compared. A recording can override the defaults.
 
-use super::error::SettingError;
 use crate::recording::settings::MODE_SETTINGS;
+use crate::replay::error::SettingError;
 use crate::tools::key_mgmt_util::output::Item;
 
 /// How one kind of value, such as handles or moduli, is compared.

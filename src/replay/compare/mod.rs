@@ -1,15 +1,21 @@
-//! Compares a command's actual output with the output in the recording.
+//! Compares a command's actual output with the recording, and tolerates what is random.
+
+mod corrections;
+pub mod key_length;
+pub mod match_mode;
+pub mod roles;
+mod shape;
+pub mod tokenize;
 
 use std::time::{Duration, Instant};
 
 use similar::{Algorithm, DiffOp, DiffTag, capture_diff_slices_deadline};
 
-use super::match_mode::{MatchMode, MatchModes};
-use super::roles::RoleMap;
 use super::step::{Abridged, ReplayStep, abridged};
-use super::tokenize::{Segment, tokenize};
-use super::{corrections, shape};
 use crate::tools::key_mgmt_util::output::Item;
+use match_mode::{MatchMode, MatchModes};
+use roles::RoleMap;
+use tokenize::{Segment, tokenize};
 
 /// How long to search for a minimal diff before settling for an approximate one.
 const TIMEOUT: Duration = Duration::from_secs(1);
