@@ -1,6 +1,6 @@
 //! The session and cluster options that both the command line and a recording can set.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
@@ -116,6 +116,37 @@ impl SessionOptions {
     }
 }
 
+/// Makes the `--cluster` and `--faults` paths absolute, for a session that runs in another directory.
+pub(crate) fn with_absolute_paths(session: &SessionOptions, start_dir: &Path) -> SessionOptions {
+    let mut session = session.clone();
+    session.cluster = session.cluster.map(|file| start_dir.join(file));
+    session.faults = session.faults.map(|file| start_dir.join(file));
+    session
+}
+
+/// Returns the command-line arguments to write in the `# kmu:` line.
+pub(crate) fn option_words(session: &SessionOptions) -> Vec<String> {
+    let options = [
+        ("--seed", session.seed.map(|seed| seed.to_string())),
+        ("--profile", session.profile_name().map(str::to_owned)),
+        ("--dialect", session.dialect_name().map(str::to_owned)),
+        ("--indent", name_of(session.indent)),
+        ("--clock", name_of(session.clock)),
+    ];
+
+    let mut words = Vec::new();
+    for (name, value) in options {
+        if let Some(value) = value {
+            words.extend([name.to_owned(), value]);
+        }
+    }
+    words
+}
+
+fn name_of<T: ValueEnum>(value: Option<T>) -> Option<String> {
+    Some(value?.to_possible_value()?.get_name().to_owned())
+}
+
 fn name_in<T: PartialEq>(words: &[Word<T>], value: T) -> Option<&'static str> {
     words.iter().find(|word| word.value == value).map(|word| word.name)
 }
@@ -136,4 +167,10 @@ pub(crate) fn misspelled_command(fault: &str) -> Option<String> {
 
     let command = find_command(nearest_name(target.trim())?)?;
     Some(format!("--fault: unknown command {target:?}; did you mean {command}?"))
+}
+
+/// Collapses the whitespace in a fault line. Returns `None` for an empty line or a comment.
+pub(crate) fn fault(line: &str) -> Option<String> {
+    let fault = line.split_whitespace().collect::<Vec<_>>().join(" ");
+    if fault.is_empty() || fault.starts_with('#') { None } else { Some(fault) }
 }

@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 use super::compare::tokenize::{created_handles, has_varying_values};
 use crate::hexadecimal;
 use crate::recording::line::setting;
-use crate::session_options::{ClockChoice, SessionOptions};
+use crate::session_options::{ClockChoice, SessionOptions, fault, option_words};
 use crate::shell::input::secrets::MASK;
 use crate::shell::output::messages::warn_of_replay;
 use crate::shell::recorder::Header;
@@ -120,35 +120,10 @@ fn fault_lines(session: &SessionOptions) -> String {
     text
 }
 
-/// Returns the command-line arguments to write in the `# kmu:` line.
-pub fn option_words(session: &SessionOptions) -> Vec<String> {
-    let options = [
-        ("--seed", session.seed.map(|seed| seed.to_string())),
-        ("--profile", session.profile_name().map(str::to_owned)),
-        ("--dialect", session.dialect_name().map(str::to_owned)),
-        ("--indent", name_of(session.indent)),
-        ("--clock", name_of(session.clock)),
-    ];
-
-    let mut words = Vec::new();
-    for (name, value) in options {
-        if let Some(value) = value {
-            words.extend([name.to_owned(), value]);
-        }
-    }
-    words
-}
-
 /// Reads the faults in a `--faults` file, dropping comments, empty lines and extra whitespace.
 /// Returns `None` if it isn't a readable regular file.
 pub fn faults_in(file: &Path) -> Option<Vec<String>> {
     Some(read_regular(file)?.lines().filter_map(fault).collect())
-}
-
-/// Collapses the whitespace in a fault line. Returns `None` for an empty line or a comment.
-fn fault(line: &str) -> Option<String> {
-    let fault = line.split_whitespace().collect::<Vec<_>>().join(" ");
-    if fault.is_empty() || fault.starts_with('#') { None } else { Some(fault) }
 }
 
 fn has_virtual_clock(session: &SessionOptions) -> bool {
@@ -258,10 +233,6 @@ fn unembedded_file_comment(file: &Path, option: &str) -> String {
         warn_of_replay(&format_args!("{option} isn't a regular file; replay with the same option"));
     }
     format!("# Replay this with the same {option}.\n")
-}
-
-fn name_of<T: clap::ValueEnum>(value: Option<T>) -> Option<String> {
-    Some(value?.to_possible_value()?.get_name().to_owned())
 }
 
 fn value_in<T: Copy>(words: &[Word<T>], name: Option<&Value>) -> Option<T> {

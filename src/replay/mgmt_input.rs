@@ -1,18 +1,14 @@
 //! Converts a recorded `cloudhsm_mgmt_util` command into input for this run: maps its handles,
 //! restores masked passwords, extracts the answers to its prompts, and checks its paths.
 
-use std::path::{Path, PathBuf};
-
 use super::compare::roles::RoleMap;
 use super::error::{EscapingPath, InputError};
 use super::input::{CommandInput, RecordedLogin, WRONG_PASSWORD, check_path, handle, word};
 use super::step::ReplayStep;
 use crate::shell::input::secrets::{MASK, SHORT_MASK};
 use crate::shell::input::words::{self, Word};
-use crate::tools::approvals;
-use crate::tools::cloudhsm_mgmt_util::command::Command;
-use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 use crate::tools::cloudhsm_mgmt_util::parameter::ValueKind;
+use crate::tools::cloudhsm_mgmt_util::tool::{approval_files, asks_for_signed_file, parse};
 use crate::tools::cloudhsm_mgmt_util::wording::{NO_PASSWORD, PASSWORDS_DIFFER};
 use crate::tools::question::Question;
 use kmu_hsm::fault::Operation;
@@ -141,21 +137,6 @@ pub fn check_paths(words: &[Word], answers: &str) -> Result<(), EscapingPath> {
     Ok(())
 }
 
-/// Whether a command asks for the file with the signatures of a second factor.
-pub fn asks_for_signed_file(words: &[Word]) -> bool {
-    let Some((command, arguments)) = parse(words) else { return false };
-    command.questions_for(arguments).contains(&Question::SignedFile)
-}
-
-/// Lists the files that a command's approval template refers to.
-pub fn approval_files(words: &[Word]) -> Vec<PathBuf> {
-    let Some((command, arguments)) = parse(words) else { return Vec::new() };
-    match command.position(ValueKind::ApprovalFile, arguments) {
-        Some(at) => approvals::files_in(Path::new(arguments[at].as_str())),
-        None => Vec::new(),
-    }
-}
-
 /// Returns a command's key handle argument as a list of zero or one handles, like `input::handles`
 /// does for `key_mgmt_util`.
 pub fn handles(line: &str) -> Vec<String> {
@@ -167,12 +148,6 @@ fn handle_position(words: &[Word]) -> Option<usize> {
     let (command, arguments) = parse(words)?;
     let at = command.position(ValueKind::Handle, arguments)?;
     if arguments[at].parse::<u64>().is_ok() { Some(at + 1) } else { None }
-}
-
-/// Splits a line's words into a command and its arguments.
-fn parse(words: &[Word]) -> Option<(&'static Command, &[Word])> {
-    let (name, arguments) = words.split_first()?;
-    if let Lookup::Command(command) = find(name) { Some((command, arguments)) } else { None }
 }
 
 /// Parses a login command. Returns `None` unless the login succeeded in the recording.

@@ -39,7 +39,7 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use crate::recording::{self, Recording};
-use crate::session_options::SessionOptions;
+use crate::session_options::{SessionOptions, with_absolute_paths};
 pub use check::check;
 use context::ReplayContext;
 use discovery::Action;
@@ -290,12 +290,4 @@ fn replay_one(
     }
     report.hints = hints::hints(&recording, &plan, &playback);
     Ok(ReplayStatus::Different(differences))
-}
-
-/// Makes the `--cluster` and `--faults` paths absolute, because a replay runs in another directory.
-fn with_absolute_paths(session: &SessionOptions, start_dir: &Path) -> SessionOptions {
-    let mut session = session.clone();
-    session.cluster = session.cluster.map(|file| start_dir.join(file));
-    session.faults = session.faults.map(|file| start_dir.join(file));
-    session
 }

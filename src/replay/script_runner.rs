@@ -3,8 +3,6 @@
 use std::io;
 use std::path::PathBuf;
 
-use super::error::EscapingPath;
-use super::{input, mgmt_input};
 use crate::recording;
 use crate::shell::Shell;
 use crate::shell::input::line::Line;
@@ -18,19 +16,6 @@ pub enum ScriptTool {
     KeyMgmtUtil,
     /// `cloudhsm_mgmt_util`, with its configuration file.
     MgmtUtil(Wording, Option<PathBuf>),
-}
-
-impl ScriptTool {
-    /// Checks that a line's files are inside the temporary directory.
-    pub(super) fn check_paths(&self, line: &str) -> Result<(), EscapingPath> {
-        // A line that can't be split into words never runs.
-        let Ok(words) = words::split(line) else { return Ok(()) };
-        match self {
-            Self::KeyMgmtUtil => input::check_paths(&words),
-            // The answers aren't known yet, but none of them names a file to write.
-            Self::MgmtUtil(..) => mgmt_input::check_paths(&words, ""),
-        }
-    }
 }
 
 pub struct ScriptRunner {

@@ -4,6 +4,7 @@ use super::compare::match_mode::{MatchMode, MatchModes};
 use super::error::SettingError;
 use crate::recording::settings::{MODE_SETTINGS, SETUP_SETTINGS};
 use crate::session_options::is_fault;
+use crate::shell::completion::suggest::is_typo;
 use crate::tools::find_command;
 
 /// The options that belong in a `# kmu:` line.
@@ -66,10 +67,6 @@ fn names() -> impl Iterator<Item = &'static str> {
 
 fn resembles(word: &str, name: &str) -> bool {
     word == name || (name.len() >= MIN_TYPO_NAME_LENGTH && is_typo(word, name))
-}
-
-pub fn is_typo(word: &str, name: &str) -> bool {
-    strsim::damerau_levenshtein(word, name) == 1
 }
 
 /// Whether `text` is clearly a value for this setting rather than prose.

@@ -19,12 +19,9 @@ use super::playback::StepResult;
 use super::report::{ReplayReport, ReplayStatus, ReportStyle, Reporter};
 use super::script_runner::ScriptTool;
 use super::step::{StepAction, Terminator};
-use super::{
-    Diagnostic, ReplayError, ReplayOptions, ReplayResult, Subcommand, current_dir, hints,
-    with_absolute_paths,
-};
+use super::{Diagnostic, ReplayError, ReplayOptions, ReplayResult, Subcommand, current_dir, hints};
 use crate::recording::{Recording, line};
-use crate::session_options::SessionOptions;
+use crate::session_options::{SessionOptions, with_absolute_paths};
 use crate::shell::input::words::quoted;
 use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::start::Start;

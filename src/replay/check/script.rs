@@ -11,8 +11,9 @@ use crate::replay::header::{ClusterAge, faults_in, header};
 use crate::replay::plan::{self, Plan};
 use crate::replay::scratch_dir::ScratchDir;
 use crate::replay::script_runner::{FinishedLine, ScriptRunner, ScriptTool};
-use crate::replay::{Diagnostic, system_error};
+use crate::replay::{Diagnostic, input, mgmt_input, system_error};
 use crate::shell::input::line::Line;
+use crate::shell::input::words;
 use crate::shell::memory_io::MemoryIo;
 use crate::shell::recorder::Header;
 use crate::shell::tool::{LineOutcome, Tool};
@@ -151,7 +152,7 @@ impl Check<'_> {
             let (number, line) = runner.next_line()?;
             let place = format!("line {number} of the script");
             if let Line::Text(text) = &line {
-                self.tool.check_paths(text).map_err(|EscapingPath(path)| {
+                check_paths(self.tool, text).map_err(|EscapingPath(path)| {
                     Diagnostic::without_line(format!(
                         "{place} uses {path:?}, but --check runs in a temporary directory; use a \
                          relative path without \"..\""
@@ -198,6 +199,17 @@ impl Check<'_> {
                 return Ok(None);
             }
         }
+    }
+}
+
+/// Checks that a line's files are inside the temporary directory.
+fn check_paths(tool: &ScriptTool, line: &str) -> Result<(), EscapingPath> {
+    // A line that can't be split into words never runs.
+    let Ok(words) = words::split(line) else { return Ok(()) };
+    match tool {
+        ScriptTool::KeyMgmtUtil => input::check_paths(&words),
+        // The answers aren't known yet, but none of them names a file to write.
+        ScriptTool::MgmtUtil(..) => mgmt_input::check_paths(&words, ""),
     }
 }
 

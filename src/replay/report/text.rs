@@ -7,9 +7,8 @@ use similar::ChangeTag;
 
 use super::{ReplayReport, ReplayStatus};
 use crate::replay::diff::{Difference, DifferenceKind};
-use crate::replay::header::option_words;
 use crate::replay::{Diagnostic, ReplayOptions, ReplayResult, Subcommand};
-use crate::session_options::SessionOptions;
+use crate::session_options::{SessionOptions, option_words};
 use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;

@@ -8,12 +8,12 @@ use crate::replay::context::ReplayContext;
 use crate::replay::error::{EscapingPath, FileError};
 use crate::replay::input::check_path;
 use crate::replay::scratch_dir::ScratchDir;
-use crate::replay::{Diagnostic, ScriptTool, mgmt_input};
+use crate::replay::{Diagnostic, ScriptTool};
 use crate::shell::Shell;
 use crate::shell::input::words::Word;
 use crate::shell::inspect::Inspection;
 use crate::shell::recorder::recorded_files::{NamedFile, normalized};
-use crate::tools::key_mgmt_util;
+use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
 
 pub struct TestFiles<'a> {
     context: &'a ReplayContext<'a>,
@@ -69,7 +69,7 @@ impl<'a> TestFiles<'a> {
         // An approval template can be read only now that it has been copied.
         let approval_files = match tool {
             ScriptTool::KeyMgmtUtil => key_mgmt_util::tool::approval_files(words),
-            ScriptTool::MgmtUtil(..) => mgmt_input::approval_files(words),
+            ScriptTool::MgmtUtil(..) => cloudhsm_mgmt_util::tool::approval_files(words),
         };
         // It has empty paths for the files that it doesn't need.
         for file in approval_files.iter().filter(|file| !file.as_os_str().is_empty()) {

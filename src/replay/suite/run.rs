@@ -12,7 +12,8 @@ use crate::recording::{MAX_LENGTH, MAX_LINES};
 use crate::replay::context::ReplayContext;
 use crate::replay::faults::InjectedFaults;
 use crate::replay::script_runner::{FinishedLine, ScriptRunner};
-use crate::replay::{Diagnostic, ScriptTool, mgmt_input, system_error, with_absolute_paths};
+use crate::replay::{Diagnostic, ScriptTool, system_error};
+use crate::session_options::with_absolute_paths;
 use crate::shell::input::line::Line;
 use crate::shell::input::words::{self, Word};
 use crate::shell::memory_io::MemoryIo;
@@ -20,7 +21,7 @@ use crate::shell::recorder::recorded_files::PublicFiles;
 use crate::shell::tool::LineOutcome;
 use crate::shell::{Presentation, Shell, inspect};
 use crate::tools::cloudhsm_mgmt_util::servers::Servers;
-use crate::tools::cloudhsm_mgmt_util::tool::CloudhsmMgmtUtil;
+use crate::tools::cloudhsm_mgmt_util::tool::{CloudhsmMgmtUtil, asks_for_signed_file};
 use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::environment_login::DEFAULT_USER;
 use crate::tools::greeting::DocumentedPasswords;
@@ -332,7 +333,7 @@ fn why_unsupported(words: &[Word], tool: &ScriptTool) -> Option<&'static str> {
         Some("a test can't run other programs; to test a shell script, use kmu run --expect")
     } else if is_mgmt_util && words.first()?.as_str() == inspect::PREFIX {
         Some("$ lines work only in key_mgmt_util; start a new session with \"# kmu: --login\"")
-    } else if is_mgmt_util && mgmt_input::asks_for_signed_file(words) {
+    } else if is_mgmt_util && asks_for_signed_file(words) {
         Some("a test can't use -2fa, which needs another program to sign; use kmu run --expect")
     } else {
         None

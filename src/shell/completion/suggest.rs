@@ -23,6 +23,11 @@ pub fn nearest<'c>(word: &str, candidates: impl Iterator<Item = &'c str>) -> Opt
     }
 }
 
+/// Whether `word` is exactly one edit away from `name`.
+pub(crate) fn is_typo(word: &str, name: &str) -> bool {
+    strsim::damerau_levenshtein(word, name) == 1
+}
+
 /// Groups of words that users may substitute for each other in a command or flag name, such as
 /// `gen` and `create` in `genSymKey`. A word that is grouped with `""` may be left out.
 const SYNONYMS: [&[&str]; 17] = [

@@ -1,6 +1,7 @@
 //! Implements the shell's [`Tool`] trait for `cloudhsm_mgmt_util`.
 
 use std::io;
+use std::path::{Path, PathBuf};
 
 use super::arguments;
 use super::command::{Command, CommandMode};
@@ -22,10 +23,12 @@ use crate::shell::output::messages::warn_of_replay;
 use crate::shell::output::progress::ProgressHook;
 use crate::shell::output::wrap::Window;
 use crate::shell::tool::{AfterPrompt, Console, FileArgument, LineOutcome, Tool, comment_hint};
+use crate::tools::approvals;
 use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::completion_source::CompletionSource;
 use crate::tools::key_view;
 use crate::tools::passwords;
+use crate::tools::question::Question;
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::fault::RequestInfo;
 
@@ -367,5 +370,30 @@ impl Tool for CloudhsmMgmtUtil {
         // All sessions share one store, so syncing one is enough.
         let Some(server) = self.servers.list.first_mut() else { return Ok(()) };
         server.session.sync().map_err(io::Error::other)
+    }
+}
+
+/// Whether a command asks for the file with the signatures of a second factor.
+pub(crate) fn asks_for_signed_file(words: &[Word]) -> bool {
+    let Some((command, arguments)) = parse(words) else { return false };
+    command.questions_for(arguments).contains(&Question::SignedFile)
+}
+
+/// Lists the files that a command's approval template refers to.
+pub(crate) fn approval_files(words: &[Word]) -> Vec<PathBuf> {
+    let Some((command, arguments)) = parse(words) else { return Vec::new() };
+    match command.position(ValueKind::ApprovalFile, arguments) {
+        Some(at) => approvals::files_in(Path::new(arguments[at].as_str())),
+        None => Vec::new(),
+    }
+}
+
+/// Splits a line's words into a command and its arguments.
+pub(crate) fn parse(words: &[Word]) -> Option<(&'static Command, &[Word])> {
+    let (name, arguments) = words.split_first()?;
+    if let Lookup::Command(command) = commands::find(name) {
+        Some((command, arguments))
+    } else {
+        None
     }
 }
