@@ -26,7 +26,9 @@ use kmu_cluster_setup::read_settings;
 pub fn check_options(cli: &Cli) -> io::Result<Option<Exit>> {
     // Replace an old JUnit report first, so that it can't outlive a failed check.
     let reserved = match &cli.command {
-        Some(TopCommand::Replay { options, .. }) => options.reserve_report(),
+        Some(TopCommand::Replay { options, .. }) => {
+            options.for_reports(&cli.session).reserve_report()
+        }
         Some(TopCommand::Test(options)) => options.for_reports().reserve_report(),
         _ => Ok(()),
     };

@@ -39,14 +39,15 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use crate::recording::{self, Recording};
-use crate::session_options::{SessionOptions, with_absolute_paths};
+use crate::session_options::{SessionOptions, option_words, with_absolute_paths};
 pub use check::check;
 use context::ReplayContext;
 use discovery::Action;
 pub use header::{ClusterAge, header};
 pub use report::ReportStyle;
+use report::text::argument;
 pub use report::text::diff_texts;
-use report::{ReplayReport, ReplayStatus, Reporter};
+use report::{ReplayReport, ReplayStatus, ReportOptions, Reporter};
 pub use script_runner::ScriptTool;
 pub use suite::TestOptions;
 pub(crate) use suite::{SCRIPT_OPTIONS, test};
@@ -87,9 +88,6 @@ pub struct ReplayOptions {
     #[arg(skip)]
     pub strict: bool,
 
-    #[arg(skip)]
-    pub subcommand: Subcommand,
-
     /// The format of the results.
     #[arg(skip)]
     pub style: ReportStyle,
@@ -115,13 +113,40 @@ impl Subcommand {
 }
 
 impl ReplayOptions {
-    /// Overwrites any previous JUnit report with a placeholder that marks this run as unfinished.
-    /// Call this before anything that can fail.
-    pub fn reserve_report(&self) -> Result<(), ReplayError> {
-        match &self.junit {
-            Some(file) => report::junit_file::reserve(file, self.subcommand),
-            None => Ok(()),
+    pub(crate) fn for_reports(&self, session: &SessionOptions) -> ReportOptions {
+        ReportOptions {
+            subcommand: Subcommand::Replay,
+            style: self.style,
+            quiet: self.quiet,
+            junit: self.junit.clone(),
+            bless: self.bless,
+            deny_warnings: self.deny_warnings,
+            required_faults: if self.strict { session.fault.clone() } else { Vec::new() },
+            repeated_options: self.repeated_options(session),
         }
+    }
+
+    /// Returns the options that affect session output, which the suggested `--bless` command must
+    /// repeat.
+    fn repeated_options(&self, session: &SessionOptions) -> Vec<String> {
+        let mut words = option_words(session);
+        let files = [
+            ("--files", &self.files),
+            ("--cluster", &session.cluster),
+            ("--faults", &session.faults),
+        ];
+        for (option, file) in files {
+            if let Some(file) = file {
+                words.extend([option.to_owned(), argument(file)]);
+            }
+        }
+        for fault in &session.fault {
+            words.extend([String::from("--fault"), fault.clone()]);
+        }
+        if self.allow_shell {
+            words.push(String::from("--allow-shell"));
+        }
+        words
     }
 
     /// Returns the directory to read `# copy:` files from: `--files` if given, or else the
@@ -209,10 +234,11 @@ pub fn replay(
 ) -> Result<ReplayResult, ReplayError> {
     let start_dir = current_dir()?;
 
-    let mut reporter = Reporter::new(options, session, sink);
+    let report_options = options.for_reports(session);
+    let mut reporter = Reporter::new(&report_options, sink);
     for (file, action) in paths.iter().flat_map(|path| discovery::recordings(path, options)) {
         let start = Instant::now();
-        let mut report = ReplayReport::new(file, options);
+        let mut report = ReplayReport::new(file, &report_options);
         report.status = match action {
             Action::Replay => replay_one(&mut report, &start_dir, options, session)
                 .unwrap_or_else(ReplayStatus::Error),

@@ -16,10 +16,10 @@ use super::context::ReplayContext;
 use super::diff::{self, Difference, DifferenceKind};
 use super::plan::{self, Plan};
 use super::playback::StepResult;
-use super::report::{ReplayReport, ReplayStatus, ReportStyle, Reporter};
+use super::report::{ReplayReport, ReplayStatus, ReportOptions, ReportStyle, Reporter};
 use super::script_runner::ScriptTool;
 use super::step::{StepAction, Terminator};
-use super::{Diagnostic, ReplayError, ReplayOptions, ReplayResult, Subcommand, current_dir, hints};
+use super::{Diagnostic, ReplayError, ReplayResult, Subcommand, current_dir, hints};
 use crate::recording::{Recording, line};
 use crate::session_options::{SessionOptions, with_absolute_paths};
 use crate::shell::input::words::quoted;
@@ -45,7 +45,7 @@ pub fn check(
         allow_shell: false,
     };
     let options =
-        ReplayOptions { subcommand: Subcommand::Check, style, ..ReplayOptions::default() };
+        ReportOptions { subcommand: Subcommand::Check, style, ..ReportOptions::default() };
 
     let mut report = ReplayReport::new(file.to_owned(), &options);
     report.status = match run_and_compare(&mut report, tool, start, &context) {
@@ -56,7 +56,7 @@ pub fn check(
         Err(error) => ReplayStatus::Error(error),
     };
 
-    let mut reporter = Reporter::new(&options, session, sink);
+    let mut reporter = Reporter::new(&options, sink);
     reporter.add(report).map_err(ReplayError::Output)?;
     reporter.finish()
 }

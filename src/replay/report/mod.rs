@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use super::diff::{Difference, DifferenceKind};
 use super::faults::UntriggeredFaults;
-use super::{Diagnostic, ReplayError, ReplayOptions, ReplayResult};
+use super::{Diagnostic, ReplayError, ReplayResult, Subcommand};
 use crate::session_options::SessionOptions;
 use crate::shell::output::color;
 use crate::shell::output::escape::escape_controls;
@@ -21,6 +21,31 @@ use crate::shell::output::messages::{report_error, without_passwords};
 use crate::shell::output::{workflow_commands, wrap};
 use crate::tools::untriggered::Stage;
 use text::TextStyle;
+
+#[derive(Default)]
+pub struct ReportOptions {
+    pub subcommand: Subcommand,
+    pub style: ReportStyle,
+    pub quiet: bool,
+    pub junit: Option<PathBuf>,
+    pub bless: bool,
+    pub deny_warnings: bool,
+    /// The `--fault` options that at least one file must trigger.
+    pub required_faults: Vec<String>,
+    /// The arguments that a suggested `--bless` command must repeat.
+    pub repeated_options: Vec<String>,
+}
+
+impl ReportOptions {
+    /// Overwrites any previous JUnit report with a placeholder that marks this run as unfinished.
+    /// Call this before anything that can fail.
+    pub fn reserve_report(&self) -> Result<(), ReplayError> {
+        match &self.junit {
+            Some(file) => junit_file::reserve(file, self.subcommand),
+            None => Ok(()),
+        }
+    }
+}
 
 /// The format of the results on standard output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -72,7 +97,7 @@ pub enum ReplayStatus {
 }
 
 impl ReplayReport {
-    pub fn new(file: PathBuf, options: &ReplayOptions) -> Self {
+    pub fn new(file: PathBuf, options: &ReportOptions) -> Self {
         Self {
             file,
             status: ReplayStatus::Same,
@@ -154,8 +179,7 @@ impl ReplayReport {
 
 /// Prints each recording's result as it arrives, and a summary at the end.
 pub struct Reporter<'a> {
-    options: &'a ReplayOptions,
-    session: &'a SessionOptions,
+    options: &'a ReportOptions,
     sink: &'a mut dyn Write,
     reports: Vec<ReplayReport>,
     /// GitHub Actions annotations to print at the end. GitHub shows only ten per severity level in
@@ -164,12 +188,8 @@ pub struct Reporter<'a> {
 }
 
 impl<'a> Reporter<'a> {
-    pub fn new(
-        options: &'a ReplayOptions,
-        session: &'a SessionOptions,
-        sink: &'a mut dyn Write,
-    ) -> Self {
-        Self { options, session, sink, reports: Vec::new(), deferred_annotations: String::new() }
+    pub fn new(options: &'a ReportOptions, sink: &'a mut dyn Write) -> Self {
+        Self { options, sink, reports: Vec::new(), deferred_annotations: String::new() }
     }
 
     /// Prints one recording's result, and keeps it for the summary.
@@ -181,7 +201,7 @@ impl<'a> Reporter<'a> {
             report_error(&format_args!("{name}{separator} {diagnostic}"));
         }
 
-        let ReplayOptions { style, quiet, .. } = *self.options;
+        let ReportOptions { style, quiet, .. } = *self.options;
         let has_passed = matches!(report.status, ReplayStatus::Same | ReplayStatus::Skipped)
             && !report.is_denied();
         let printed = if quiet && has_passed {
@@ -230,12 +250,12 @@ impl<'a> Reporter<'a> {
     fn unused_fault_errors(&self) -> Vec<String> {
         let unused_per_session: Vec<_> =
             self.reports.iter().filter_map(|report| report.unused_faults.as_ref()).collect();
-        if !self.options.strict || unused_per_session.is_empty() {
+        if unused_per_session.is_empty() {
             return Vec::new();
         }
 
         let mut errors = Vec::new();
-        for (index, fault) in self.session.fault.iter().enumerate() {
+        for (index, fault) in self.options.required_faults.iter().enumerate() {
             let stages: Vec<_> = unused_per_session
                 .iter()
                 .filter_map(|unused| unused.get(&index).copied())
@@ -263,7 +283,7 @@ impl<'a> Reporter<'a> {
 
         let is_silent = self.options.quiet && result == ReplayResult::Same;
         if !self.options.style.is_json && !is_silent {
-            self.print(&text::summary(&self.reports, self.options, self.session))?;
+            self.print(&text::summary(&self.reports, self.options))?;
         }
         for failure in failures {
             report_error(failure);

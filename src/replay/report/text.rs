@@ -5,10 +5,9 @@ use std::path::Path;
 
 use similar::ChangeTag;
 
-use super::{ReplayReport, ReplayStatus};
+use super::{ReplayReport, ReplayStatus, ReportOptions};
 use crate::replay::diff::{Difference, DifferenceKind};
-use crate::replay::{Diagnostic, ReplayOptions, ReplayResult, Subcommand};
-use crate::session_options::{SessionOptions, option_words};
+use crate::replay::{Diagnostic, ReplayResult, Subcommand};
 use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
@@ -220,11 +219,7 @@ fn without_whitespace(text: &str) -> String {
 }
 
 /// Formats the final summary: totals, failed recordings, and the `--bless` command to update them.
-pub fn summary(
-    reports: &[ReplayReport],
-    options: &ReplayOptions,
-    session: &SessionOptions,
-) -> String {
+pub fn summary(reports: &[ReplayReport], options: &ReportOptions) -> String {
     let mut text = String::new();
     if reports.len() > 1 {
         text += &counts(reports, options.subcommand);
@@ -240,9 +235,7 @@ pub fn summary(
     let files: Vec<_> = outdated.map(|report| argument(&report.file)).collect();
     if !files.is_empty() {
         match options.subcommand {
-            Subcommand::Replay | Subcommand::Test => {
-                text += &bless_suggestion(&files, options, session)
-            }
+            Subcommand::Replay | Subcommand::Test => text += &bless_suggestion(&files, options),
             Subcommand::Check => text += RECORD_AGAIN,
         }
     }
@@ -263,8 +256,8 @@ fn failure_entry(report: &ReplayReport, subcommand: Subcommand) -> String {
 }
 
 /// Formats the advice to update `files` with `--bless`.
-fn bless_suggestion(files: &[String], options: &ReplayOptions, session: &SessionOptions) -> String {
-    let mut words = repeated_options(options, session);
+fn bless_suggestion(files: &[String], options: &ReportOptions) -> String {
+    let mut words = options.repeated_options.clone();
     let mut purpose = String::from("To accept the new output");
     if options.bless {
         // A recording can still differ after `--bless` only if `--deny-warnings` blocked the
@@ -310,31 +303,8 @@ fn counts(reports: &[ReplayReport], subcommand: Subcommand) -> String {
     text + "\n"
 }
 
-/// Returns the options that affect session output, which the suggested `--bless` command must
-/// repeat.
-fn repeated_options(options: &ReplayOptions, session: &SessionOptions) -> Vec<String> {
-    let mut words = option_words(session);
-    let files = [
-        ("--files", &options.files),
-        ("--cluster", &session.cluster),
-        ("--faults", &session.faults),
-    ];
-    for (option, file) in files {
-        if let Some(file) = file {
-            words.extend([option.to_owned(), argument(file)]);
-        }
-    }
-    for fault in &session.fault {
-        words.extend([String::from("--fault"), fault.clone()]);
-    }
-    if options.allow_shell {
-        words.push(String::from("--allow-shell"));
-    }
-    words
-}
-
 /// Formats a path as an argument, prefixing `./` if it starts with a hyphen.
-fn argument(path: &Path) -> String {
+pub fn argument(path: &Path) -> String {
     let path = path.to_string_lossy();
     format!("{}{path}", if path.starts_with('-') { "./" } else { "" })
 }

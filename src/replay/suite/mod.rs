@@ -16,9 +16,8 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use super::report::{ReplayReport, ReplayStatus, ReportStyle, Reporter};
-use super::{Diagnostic, ReplayError, ReplayOptions, ReplayResult, Subcommand, current_dir};
-use crate::session_options::SessionOptions;
+use super::report::{ReplayReport, ReplayStatus, ReportOptions, ReportStyle, Reporter};
+use super::{Diagnostic, ReplayError, ReplayResult, Subcommand, current_dir};
 use golden::GoldenFile;
 pub(crate) use options::SCRIPT_OPTIONS;
 use script::Script;
@@ -45,12 +44,12 @@ pub struct TestOptions {
 }
 
 impl TestOptions {
-    pub(crate) fn for_reports(&self) -> ReplayOptions {
-        ReplayOptions {
+    pub(crate) fn for_reports(&self) -> ReportOptions {
+        ReportOptions {
             subcommand: Subcommand::Test,
             quiet: self.quiet,
             junit: self.junit.clone(),
-            ..ReplayOptions::default()
+            ..ReportOptions::default()
         }
     }
 }
@@ -62,10 +61,9 @@ pub(crate) fn test(
     sink: &mut dyn Write,
 ) -> Result<ReplayResult, ReplayError> {
     let start_dir = current_dir()?;
-    let report_options = ReplayOptions { style, ..options.for_reports() };
-    let session = SessionOptions::default();
+    let report_options = ReportOptions { style, ..options.for_reports() };
 
-    let mut reporter = Reporter::new(&report_options, &session, sink);
+    let mut reporter = Reporter::new(&report_options, sink);
     for discovery::Found { path, error } in discovery::find(&options.paths) {
         let start = Instant::now();
         let mut report = ReplayReport::new(path, &report_options);
