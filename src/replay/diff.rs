@@ -26,7 +26,7 @@ pub struct Difference {
     /// Why the command fails, if it didn't fail this way in the recording.
     pub explanations: Vec<String>,
     /// The same diff with one row in place of the failed command's usage text.
-    folded: Option<Box<Self>>,
+    pub folded: Option<Box<Self>>,
     /// The rows, one per line. A string for each would take many times the recording's size.
     text: String,
     /// Hides the passwords in the rows, if they are from a transcript.
@@ -50,22 +50,10 @@ pub enum Row<'a> {
 }
 
 impl Difference {
-    /// Starts a diff for `step`, with no rows yet.
-    fn for_step(step: &ReplayStep, recording: &Recording) -> Self {
-        let action_line = match step.action_index() {
-            Some(index) => recording.lines()[index].trim(),
-            None => "",
-        };
+    /// Starts a diff with no rows yet, which hides the passwords in its title and rows.
+    pub fn masked(line: usize, title: &str, offset: usize) -> Self {
         let mut mask = TranscriptMask::default();
-        let title = mask.apply(action_line);
-        Self {
-            // The output before the first prompt is a step on line 0.
-            line: step.line.max(1),
-            title,
-            offset: step.line,
-            mask: Some(mask),
-            ..Self::default()
-        }
+        Self { line, title: mask.apply(title), offset, mask: Some(mask), ..Self::default() }
     }
 
     /// The diff of a command or setting that was removed, added or changed at this `line`.
@@ -75,10 +63,7 @@ impl Difference {
         old: Option<&str>,
         new: Option<&str>,
     ) -> Self {
-        let mut mask = TranscriptMask::default();
-        let title = mask.apply(old.or(new).unwrap_or_default());
-        let empty =
-            Self { kind, line, title, offset: line - 1, mask: Some(mask), ..Self::default() };
+        let empty = Self { kind, ..Self::masked(line, old.or(new).unwrap_or_default(), line - 1) };
         empty.with_changes(old.as_slice(), new.as_slice())
     }
 
@@ -105,25 +90,9 @@ impl Difference {
         difference
     }
 
-    fn with_hunks(mut self, step: &ReplayStep, hunks: &[Hunk], recording: &Recording) -> Self {
-        for row in rows(step, hunks) {
-            match row {
-                Row::Kept(at) => self.push(ChangeTag::Equal, &recording.lines()[at]),
-                Row::Missing(at) => self.push(ChangeTag::Delete, &recording.lines()[at]),
-                Row::Added(line) => self.push(ChangeTag::Insert, line),
-            }
-        }
-        self
-    }
-
     /// The diff to show to people, in which any usage text is folded.
     pub fn folded(&self) -> &Self {
         self.folded.as_deref().unwrap_or(self)
-    }
-
-    /// Makes [`Difference::folded`] return the whole diff.
-    pub fn unfold(&mut self) {
-        self.folded = None;
     }
 
     pub fn rows(&self) -> impl Iterator<Item = (ChangeTag, &str)> {
@@ -140,7 +109,7 @@ impl Difference {
         self.rows().filter(|(change, _)| *change == ChangeTag::Insert).map(|(_, line)| line)
     }
 
-    fn push(&mut self, change: ChangeTag, line: &str) {
+    pub fn push(&mut self, change: ChangeTag, line: &str) {
         self.changes.push(change);
         match &mut self.mask {
             Some(mask) => self.text += &mask.apply(line),
@@ -165,8 +134,7 @@ pub fn differences(recording: &Recording, plan: &Plan, results: &[StepResult]) -
             continue;
         }
 
-        let mut difference =
-            Difference::for_step(step, recording).with_hunks(step, &result.hunks, recording);
+        let mut difference = with_hunks(step, &result.hunks, recording);
         if result.is_new_failure(step, plan) {
             difference.explanations.clone_from(&result.explanation.reasons);
             difference.folded = folded(step, result, recording).map(Box::new);
@@ -188,7 +156,7 @@ fn folded(step: &ReplayStep, result: &StepResult, recording: &Recording) -> Opti
     let mut printed = errors.to_vec();
     printed.push(format!("[{count} lines of usage text]"));
     let hunks = compare_step(step, &printed, &step.modes, &mut RoleMap::default());
-    Some(Difference::for_step(step, recording).with_hunks(step, &hunks, recording))
+    Some(with_hunks(step, &hunks, recording))
 }
 
 /// Returns the diff of each step that differs between two versions of a recording with the same
@@ -208,13 +176,35 @@ pub fn edits(
             continue;
         }
 
-        let mut difference = Difference::for_step(old_step, old).with_changes(&before, &after);
+        let mut difference = for_step(old_step, old).with_changes(&before, &after);
         if result.is_new_failure(old_step, old_plan) {
             difference.explanations.clone_from(&result.explanation.reasons);
         }
         differences.push(difference);
     }
     differences
+}
+
+/// Starts a diff for `step`, with no rows yet.
+fn for_step(step: &ReplayStep, recording: &Recording) -> Difference {
+    let action_line = match step.action_index() {
+        Some(index) => recording.lines()[index].trim(),
+        None => "",
+    };
+    // The output before the first prompt is a step on line 0.
+    Difference::masked(step.line.max(1), action_line, step.line)
+}
+
+fn with_hunks(step: &ReplayStep, hunks: &[Hunk], recording: &Recording) -> Difference {
+    let mut difference = for_step(step, recording);
+    for row in rows(step, hunks) {
+        match row {
+            Row::Kept(at) => difference.push(ChangeTag::Equal, &recording.lines()[at]),
+            Row::Missing(at) => difference.push(ChangeTag::Delete, &recording.lines()[at]),
+            Row::Added(line) => difference.push(ChangeTag::Insert, line),
+        }
+    }
+    difference
 }
 
 fn lines_of<'a>(step: &ReplayStep, recording: &'a Recording) -> Vec<&'a str> {

@@ -6,7 +6,7 @@ use std::fs::{DirEntry, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use super::scratch_dir::copied_names;
+use super::files::copied_names;
 use super::{Diagnostic, ReplayOptions};
 use crate::recording::line::UNFINISHED;
 use crate::recording::{LineKind, MAX_LENGTH, Recording, has_suffix, prompt, test_files};

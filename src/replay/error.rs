@@ -43,17 +43,17 @@ pub enum SettingError {
          # fault: lines"
     )]
     LocalFile,
-    #[error(transparent)]
-    File(#[from] FileError),
-}
-
-/// Why the file of a `# copy:`, `# file:` or `# hex:` line can't be created.
-#[derive(Debug, thiserror::Error)]
-pub enum FileError {
     #[error("expected a file name after \"# {setting}:\"")]
     MissingName { setting: String },
     #[error("expected pairs of hexadecimal digits")]
     InvalidHex,
+    #[error(transparent)]
+    File(#[from] FileError),
+}
+
+/// Why an input file can't be created.
+#[derive(Debug, thiserror::Error)]
+pub enum FileError {
     #[error(transparent)]
     EscapingPath(#[from] EscapingPath),
     #[error("{0}: links to a file outside the recording's directory")]

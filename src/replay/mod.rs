@@ -15,6 +15,7 @@ mod diff;
 mod discovery;
 mod error;
 mod faults;
+mod files;
 mod header;
 mod hints;
 mod input;
@@ -297,7 +298,7 @@ fn replay_one(
     }
     if options.verbose || options.bless {
         for difference in &mut differences {
-            difference.unfold();
+            difference.folded = None;
         }
     }
     if options.bless {

@@ -11,6 +11,7 @@ use super::Diagnostic;
 use super::context::ReplayContext;
 use super::error::{EscapingPath, SettingError};
 use super::faults::InjectedFaults;
+use super::files::create_files;
 use super::header::faults_in;
 use super::input::check_path;
 use super::plan::{Plan, Setting};
@@ -153,7 +154,7 @@ impl CombinedSettings {
             // These commands run later, once the cluster is open.
             "before" => {}
             // `copy`, `file` and `hex`.
-            _ => directory.create_files(name, value, context)?,
+            _ => create_files(directory, name, value, context)?,
         }
 
         // Attribute any new faults to this line. A `# kmu:` line can add several.

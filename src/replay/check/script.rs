@@ -5,8 +5,9 @@ use std::path::Path;
 use crate::recording::{self, Recording};
 use crate::replay::compare::key_length;
 use crate::replay::context::ReplayContext;
-use crate::replay::error::{EscapingPath, FileError};
+use crate::replay::error::{EscapingPath, FileError, SettingError};
 use crate::replay::faults::{InjectedFaults, UntriggeredFaults};
+use crate::replay::files::create_files;
 use crate::replay::header::{ClusterAge, faults_in, header};
 use crate::replay::plan::{self, Plan};
 use crate::replay::scratch_dir::ScratchDir;
@@ -98,8 +99,7 @@ impl Check<'_> {
         let OpenTool { tool, opened, login } = open_tool;
         let directory = ScratchDir::enter(self.context.start_dir)?;
         for (line, names) in self.expected.values_of("copy") {
-            directory
-                .create_files("copy", names, self.context)
+            create_files(&directory, "copy", names, self.context)
                 .map_err(|error| Diagnostic::at(line, describe(&error)))?;
         }
 
@@ -218,13 +218,13 @@ fn unrecordable(error: recording::Error) -> Diagnostic {
 }
 
 /// Describes an error in a `# copy:` line, whose files come from the current directory.
-fn describe(error: &FileError) -> String {
+fn describe(error: &SettingError) -> String {
     match error {
-        FileError::MissingSource { name, cause } => format!(
+        SettingError::File(FileError::MissingSource { name, cause }) => format!(
             "{name}: {cause}; --check takes input files from the current directory. If the script \
              no longer reads this one, delete it from this line"
         ),
-        FileError::EscapingLink(name) => {
+        SettingError::File(FileError::EscapingLink(name)) => {
             format!("{name}: links to a file outside the current directory; use a copy instead")
         }
         other => other.to_string(),

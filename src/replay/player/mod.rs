@@ -5,7 +5,6 @@ mod comparison;
 
 use std::path::Path;
 
-use super::Diagnostic;
 use super::compare::roles::RoleMap;
 use super::compare::tokenize::tokenize;
 use super::confined_shell::ConfinedShell;
@@ -18,6 +17,7 @@ use super::prepared_keys::PreparedKeys;
 use super::scratch_dir::ScratchDir;
 use super::setup::Setup;
 use super::step::{ReplayStep, StepAction};
+use super::{Diagnostic, files};
 use crate::files::write_file::Readers;
 use crate::files::write_tracker;
 use crate::shell::input::words;
@@ -126,7 +126,7 @@ impl Player {
         Ok(StepResult::new(heading, &banner, None))
     }
 
-    /// Runs a `$` line. The tool runs `$ keys` if it supports that, and `directory` runs the rest.
+    /// Runs a `$` line. The tool runs `$ keys` if it supports that, and the rest run in `directory`.
     fn inspect(
         &mut self,
         line: &str,
@@ -147,8 +147,7 @@ impl Player {
             return Ok(StepResult { explanation: self.active.shell.explanation(), ..result });
         }
 
-        let (printed, outcome) = directory
-            .inspect(line, context.allow_shell)
+        let (printed, outcome) = files::inspect(directory, line, context.allow_shell)
             .map_err(|error| Diagnostic::at(step.line, error))?;
         Ok(StepResult::new(heading, &printed, Some(outcome)))
     }

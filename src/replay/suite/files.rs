@@ -4,7 +4,6 @@ use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
 use super::golden;
-use crate::replay::context::ReplayContext;
 use crate::replay::error::{EscapingPath, FileError};
 use crate::replay::input::check_path;
 use crate::replay::scratch_dir::ScratchDir;
@@ -14,9 +13,10 @@ use crate::shell::input::words::Word;
 use crate::shell::inspect::Inspection;
 use crate::shell::recorder::recorded_files::{NamedFile, normalized};
 use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
+use kmu_cluster_setup::own;
 
 pub struct TestFiles<'a> {
-    context: &'a ReplayContext<'a>,
+    script: &'a Path,
     directory: ScratchDir,
     /// These are never copied, so that an old file can't stand in for one that wasn't written.
     named_outputs: HashSet<PathBuf>,
@@ -40,9 +40,9 @@ pub enum Error {
 
 impl<'a> TestFiles<'a> {
     /// Changes to a new temporary directory until the result is dropped.
-    pub fn enter(context: &'a ReplayContext<'a>) -> Result<Self, Diagnostic> {
-        let directory = ScratchDir::enter(context.start_dir)?;
-        Ok(Self { context, directory, named_outputs: HashSet::new() })
+    pub fn enter(script: &'a Path, start_dir: &Path) -> Result<Self, Diagnostic> {
+        let directory = ScratchDir::enter(start_dir)?;
+        Ok(Self { script, directory, named_outputs: HashSet::new() })
     }
 
     /// Copies the input files of the command in `words`, and creates its output directories.
@@ -96,7 +96,8 @@ impl<'a> TestFiles<'a> {
             return Ok(());
         }
 
-        self.directory.copy_file(name, self.context).map_err(|error| match error {
+        let inputs = own::directory(self.script);
+        self.directory.copy_file(name, inputs, self.script).map_err(|error| match error {
             FileError::MissingSource { name, cause } => Error::Missing { name, cause },
             FileError::EscapingLink(name) => Error::Link(name),
             other => Error::Other(other),

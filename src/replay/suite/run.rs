@@ -9,7 +9,6 @@ use super::options::Header;
 use super::script::{Script, ScriptLine, Session};
 use super::verdict::{self, Stop};
 use crate::recording::{MAX_LENGTH, MAX_LINES};
-use crate::replay::context::ReplayContext;
 use crate::replay::faults::InjectedFaults;
 use crate::replay::script_runner::{FinishedLine, ScriptRunner};
 use crate::replay::{Diagnostic, ScriptTool, system_error};
@@ -49,8 +48,7 @@ pub struct Transcript {
 /// Runs the `script`, which was read from the absolute `path`.
 pub fn run(script: &Script, path: &Path, start_dir: &Path) -> Result<Transcript, Stop> {
     let header = &script.sessions[0].header;
-    let directory = own::directory(path);
-    let session = with_absolute_paths(&header.options.session, directory);
+    let session = with_absolute_paths(&header.options.session, own::directory(path));
     let options = Options {
         ephemeral: true,
         seed: session.seed.or(Some(DEFAULT_SEED)),
@@ -62,15 +60,11 @@ pub fn run(script: &Script, path: &Path, start_dir: &Path) -> Result<Transcript,
     let clock = opened.cluster.clock();
     let start_time = clock.now();
 
-    let context =
-        ReplayContext { start_dir, recording: path, files: directory, session, allow_shell: false };
     let mut test = Test {
         opened: &opened,
         options: &options,
-        format: OutputFormat::new(
-            opened.settings.firmware, opened.settings.vendor, context.session.indent,
-        ),
-        files: TestFiles::enter(&context)?,
+        format: OutputFormat::new(opened.settings.firmware, opened.settings.vendor, session.indent),
+        files: TestFiles::enter(path, start_dir)?,
         public_files: PublicFiles::default(),
         transcript: Transcript {
             text: format!("{FIRST_LINE}\n"),
