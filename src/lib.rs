@@ -30,6 +30,8 @@
 pub mod administration;
 pub mod cli;
 pub mod files;
+mod golden;
+mod harness;
 mod hexadecimal;
 pub mod installation;
 pub mod recording;

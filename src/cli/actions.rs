@@ -10,7 +10,9 @@ use super::exit::Exit;
 use super::mode::RunMode;
 use super::{Cli, TopCommand, manual};
 use crate::administration::{self, ClusterAction};
-use crate::replay::{ClusterAge, ScriptTool};
+use crate::harness::report::ReportStyle;
+use crate::harness::script_runner::ScriptTool;
+use crate::replay::ClusterAge;
 use crate::shell::output::messages::report_error;
 use crate::shell::presentation::{Format, Input, Persona};
 use crate::shell::{Ended, StandardOutput, print, warn};
@@ -19,7 +21,7 @@ use crate::tools::key_mgmt_util::run::InputMode;
 use crate::tools::start::{RecordingTarget, Start};
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 use crate::translation::{self, Translation};
-use crate::{installation, replay, run};
+use crate::{golden, harness, installation, replay, run};
 use kmu_cluster_setup::read_settings;
 
 /// Makes the checks that clap can't. If one fails, reports it and returns how kmu exits.
@@ -123,7 +125,7 @@ pub fn check_recording(cli: &Cli, file: &Path) -> io::Result<Exit> {
         return refuse("record --check needs piped input; add < SCRIPT to the command");
     }
 
-    let style = replay::ReportStyle::from_process(cli.output == Format::Json);
+    let style = ReportStyle::from_process(cli.output == Format::Json);
     match replay::check(file, &tool, start, &cli.session, style, &mut StandardOutput) {
         Ok(result) => Ok(Exit::Replayed(result)),
         Err(error) => replay_failed(cli, error),
@@ -160,7 +162,7 @@ pub fn replay(
     let options = replay::ReplayOptions {
         allow_shell: cli.allow_shell,
         strict: cli.strict,
-        style: replay::ReportStyle::from_process(cli.output == Format::Json),
+        style: ReportStyle::from_process(cli.output == Format::Json),
         ..options.clone()
     };
 
@@ -170,9 +172,9 @@ pub fn replay(
     }
 }
 
-pub fn test(cli: &Cli, options: &replay::TestOptions) -> io::Result<Exit> {
-    let style = replay::ReportStyle::from_process(cli.output == Format::Json);
-    match replay::test(options, style, &mut StandardOutput) {
+pub fn test(cli: &Cli, options: &golden::TestOptions) -> io::Result<Exit> {
+    let style = ReportStyle::from_process(cli.output == Format::Json);
+    match golden::test(options, style, &mut StandardOutput) {
         Ok(result) => Ok(Exit::Replayed(result)),
         Err(error) => replay_failed(cli, error),
     }
@@ -285,12 +287,12 @@ fn reject_mode(cli: &Cli, start: &Start, reason: &str) -> io::Result<Ended> {
     Ok(start.shell.refused())
 }
 
-fn replay_failed(cli: &Cli, error: replay::ReplayError) -> io::Result<Exit> {
+fn replay_failed(cli: &Cli, error: harness::ReplayError) -> io::Result<Exit> {
     match error {
-        replay::ReplayError::Output(error) => Err(error),
-        replay::ReplayError::System(reason) => {
+        harness::ReplayError::Output(error) => Err(error),
+        harness::ReplayError::System(reason) => {
             fail(cli, &reason);
-            Ok(Exit::Replayed(replay::ReplayResult::Unreadable))
+            Ok(Exit::Replayed(harness::ReplayResult::Unreadable))
         }
     }
 }

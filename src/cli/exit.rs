@@ -2,7 +2,7 @@
 //! far, and exits with 2.
 
 use super::mode::RunMode;
-use crate::replay::ReplayResult;
+use crate::harness::ReplayResult;
 use crate::run;
 use crate::shell::Ended;
 

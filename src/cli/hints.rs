@@ -6,8 +6,8 @@ use clap::CommandFactory;
 
 use super::mode::{MODES, RunMode};
 use super::{Cli, ClusterAction, TopCommand};
+use crate::golden::SCRIPT_OPTIONS;
 use crate::recording::test_files;
-use crate::replay::SCRIPT_OPTIONS;
 use crate::session_options::{is_fault, misspelled_command};
 use crate::shell::completion::suggest::nearest;
 use crate::shell::presentation::Persona;

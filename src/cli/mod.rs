@@ -18,6 +18,7 @@ use std::time::Duration;
 use clap::{ArgAction, Parser, Subcommand};
 
 use crate::administration::ClusterAction;
+use crate::golden;
 use crate::installation::{Package, Sdk};
 use crate::replay;
 use crate::run;
@@ -184,7 +185,7 @@ pub enum TopCommand {
     /// directory. Its output must equal NAME.golden. The exit status is 1 if a test fails, and 2 if
     /// one can't be run or blessed.
     #[command(after_help = help::wrap_to_terminal(TEST_SCRIPTS))]
-    Test(replay::TestOptions),
+    Test(golden::TestOptions),
     /// Run recorded sessions and show any differences
     ///
     /// Each recording runs on a new in-memory cluster, in a temporary directory. The exit status is

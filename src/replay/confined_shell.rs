@@ -1,9 +1,10 @@
 //! A shell for `key_mgmt_util` or `cloudhsm_mgmt_util` that rejects commands with paths outside the
 //! scratch directory.
 
-use super::error::EscapingPath;
 use super::setup::{Setup, cluster_start_error};
-use super::{Diagnostic, input, mgmt_input};
+use super::{input, mgmt_input};
+use crate::harness::Diagnostic;
+use crate::harness::paths::EscapingPath;
 use crate::shell::input::line::Line;
 use crate::shell::input::words::{self, Word};
 use crate::shell::memory_io::MemoryIo;

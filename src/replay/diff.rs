@@ -3,127 +3,18 @@
 use similar::ChangeTag;
 
 use super::compare::roles::RoleMap;
-use super::compare::{Hunk, compare_step, has_differences, operations};
+use super::compare::{Hunk, compare_step, has_differences};
 use super::plan::Plan;
 use super::playback::StepResult;
 use super::step::ReplayStep;
+use crate::harness::difference::Difference;
 use crate::recording::Recording;
-use crate::tools::passwords::TranscriptMask;
-
-/// The diff for one step of a recording, such as a command, that didn't print the expected output.
-#[derive(Default)]
-pub struct Difference {
-    pub kind: DifferenceKind,
-    /// The step's 1-based line number.
-    pub line: usize,
-    /// The step's line in the recording, with passwords masked; empty for the output before the
-    /// first prompt.
-    pub title: String,
-    /// The number of lines above the first row.
-    pub offset: usize,
-    /// Whether each row is kept, removed or added.
-    pub changes: Vec<ChangeTag>,
-    /// Why the command fails, if it didn't fail this way in the recording.
-    pub explanations: Vec<String>,
-    /// The same diff with one row in place of the failed command's usage text.
-    pub folded: Option<Box<Self>>,
-    /// The rows, one per line. A string for each would take many times the recording's size.
-    text: String,
-    /// Hides the passwords in the rows, if they are from a transcript.
-    mask: Option<TranscriptMask>,
-}
-
-/// What differs. Only `record --check` compares commands and settings.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub enum DifferenceKind {
-    #[default]
-    Output,
-    Command,
-    Setting,
-}
 
 /// A row of a step's diff: a recorded line by its 0-based index, or a line that only the run printed.
 pub enum Row<'a> {
     Kept(usize),
     Missing(usize),
     Added(&'a str),
-}
-
-impl Difference {
-    /// Starts a diff with no rows yet, which hides the passwords in its title and rows.
-    pub fn masked(line: usize, title: &str, offset: usize) -> Self {
-        let mut mask = TranscriptMask::default();
-        Self { line, title: mask.apply(title), offset, mask: Some(mask), ..Self::default() }
-    }
-
-    /// The diff of a command or setting that was removed, added or changed at this `line`.
-    pub fn of_input(
-        kind: DifferenceKind,
-        line: usize,
-        old: Option<&str>,
-        new: Option<&str>,
-    ) -> Self {
-        let empty = Self { kind, ..Self::masked(line, old.or(new).unwrap_or_default(), line - 1) };
-        empty.with_changes(old.as_slice(), new.as_slice())
-    }
-
-    /// The diff of a `command` and its output in a golden file, where `offset` lines precede it.
-    /// `line` is the command's line in the script.
-    pub fn of_golden(
-        line: usize,
-        command: &str,
-        offset: usize,
-        old: &[&str],
-        new: &[&str],
-    ) -> Self {
-        let mut mask = TranscriptMask::default();
-        let mut difference = Self { line, title: mask.apply(command), offset, ..Self::default() };
-        for change in operations(old, new).iter().flat_map(|edit| edit.iter_changes(old, new)) {
-            match change.tag() {
-                // Only a line that was edited by hand can hold a password.
-                ChangeTag::Delete => difference.push(change.tag(), &mask.apply(change.value())),
-                ChangeTag::Equal | ChangeTag::Insert => {
-                    difference.push(change.tag(), change.value())
-                }
-            }
-        }
-        difference
-    }
-
-    /// The diff to show to people, in which any usage text is folded.
-    pub fn folded(&self) -> &Self {
-        self.folded.as_deref().unwrap_or(self)
-    }
-
-    pub fn rows(&self) -> impl Iterator<Item = (ChangeTag, &str)> {
-        self.changes.iter().copied().zip(self.text.split('\n'))
-    }
-
-    /// The lines that were expected but not printed.
-    pub fn missing(&self) -> impl Iterator<Item = &str> {
-        self.rows().filter(|(change, _)| *change == ChangeTag::Delete).map(|(_, line)| line)
-    }
-
-    /// The lines that were printed but not expected.
-    pub fn added(&self) -> impl Iterator<Item = &str> {
-        self.rows().filter(|(change, _)| *change == ChangeTag::Insert).map(|(_, line)| line)
-    }
-
-    pub fn push(&mut self, change: ChangeTag, line: &str) {
-        self.changes.push(change);
-        match &mut self.mask {
-            Some(mask) => self.text += &mask.apply(line),
-            None => self.text += line,
-        }
-        self.text.push('\n');
-    }
-
-    pub fn with_changes(mut self, old: &[&str], new: &[&str]) -> Self {
-        for change in operations(old, new).iter().flat_map(|edit| edit.iter_changes(old, new)) {
-            self.push(change.tag(), change.value());
-        }
-        self
-    }
 }
 
 /// Returns the diff of each step whose output doesn't match the recording.

@@ -6,8 +6,9 @@ use std::fs::{DirEntry, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use super::ReplayOptions;
 use super::files::copied_names;
-use super::{Diagnostic, ReplayOptions};
+use crate::harness::Diagnostic;
 use crate::recording::line::UNFINISHED;
 use crate::recording::{LineKind, MAX_LENGTH, Recording, has_suffix, prompt, test_files};
 use crate::shell::output::messages::without_passwords;

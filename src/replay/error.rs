@@ -2,12 +2,9 @@
 
 use std::io;
 
+use crate::harness::paths::EscapingPath;
+use crate::harness::scratch_dir::FileError;
 use crate::shell::inspect;
-
-/// A path that may lead outside the scratch directory.
-#[derive(Debug, thiserror::Error)]
-#[error("{0:?} is outside the replay's directory; a recording can't read or write files elsewhere")]
-pub struct EscapingPath(pub String);
 
 /// Why a command can't be sent to the shell.
 #[derive(Debug, thiserror::Error)]
@@ -49,23 +46,6 @@ pub enum SettingError {
     InvalidHex,
     #[error(transparent)]
     File(#[from] FileError),
-}
-
-/// Why an input file can't be created.
-#[derive(Debug, thiserror::Error)]
-pub enum FileError {
-    #[error(transparent)]
-    EscapingPath(#[from] EscapingPath),
-    #[error("{0}: links to a file outside the recording's directory")]
-    EscapingLink(String),
-    #[error("{0}: not a regular file")]
-    NotRegular(String),
-    #[error("{name}: {cause}; put the file next to the recording, or pass --files DIR")]
-    MissingSource { name: String, cause: io::Error },
-    #[error("{name}: can't create the file in the temporary directory (TMPDIR): {cause}")]
-    Write { name: String, cause: io::Error },
-    #[error("{name}: {cause}")]
-    Io { name: String, cause: io::Error },
 }
 
 /// Why a `$` line can't be run.

@@ -1,9 +1,9 @@
 //! Creates a recording's input files, and runs the `$` lines that inspect its output files.
 
 use super::context::ReplayContext;
-use super::error::{FileError, InspectError, SettingError};
-use super::input::check_path;
-use super::scratch_dir::ScratchDir;
+use super::error::{InspectError, SettingError};
+use crate::harness::paths::check_path;
+use crate::harness::scratch_dir::{FileError, ScratchDir};
 use crate::hexadecimal;
 use crate::shell::input::words;
 use crate::shell::inspect::{self, Inspection};

@@ -1,16 +1,14 @@
 //! Converts a recorded `key_mgmt_util` command into input for this run: maps its handles, restores
 //! masked passwords, and rejects paths outside the scratch directory.
 
-use std::path::Path;
-
 use super::compare::roles::RoleMap;
-use super::error::{EscapingPath, InputError};
+use super::error::InputError;
 use super::step::ReplayStep;
+use crate::harness::paths::{EscapingPath, check_path};
 use crate::shell::input::secrets::{MASK, SHORT_MASK};
 use crate::shell::input::words::{self, Word};
 use crate::shell::inspect::Inspection;
 use crate::shell::memory_io::CTRL_D;
-use crate::shell::recorder::recorded_files::is_plain;
 use crate::tools::key_mgmt_util::commands;
 use crate::tools::key_mgmt_util::language::{AnyFlag, Command, Declaration, ValueHint};
 use crate::tools::key_mgmt_util::output::varying::SUCCEEDED;
@@ -311,14 +309,6 @@ pub fn check_paths(words: &[Word]) -> Result<(), EscapingPath> {
         check_path(&file.to_string_lossy())?;
     }
     Ok(())
-}
-
-/// Rejects a path that may lead outside the scratch directory.
-pub fn check_path(name: &str) -> Result<(), EscapingPath> {
-    if is_plain(Path::new(name)) {
-        return Ok(());
-    }
-    Err(EscapingPath(name.to_owned()))
 }
 
 #[cfg(test)]

@@ -2,9 +2,10 @@
 //! restores masked passwords, extracts the answers to its prompts, and checks its paths.
 
 use super::compare::roles::RoleMap;
-use super::error::{EscapingPath, InputError};
-use super::input::{CommandInput, RecordedLogin, WRONG_PASSWORD, check_path, handle, word};
+use super::error::InputError;
+use super::input::{CommandInput, RecordedLogin, WRONG_PASSWORD, handle, word};
 use super::step::ReplayStep;
+use crate::harness::paths::{EscapingPath, check_path};
 use crate::shell::input::secrets::{MASK, SHORT_MASK};
 use crate::shell::input::words::{self, Word};
 use crate::tools::cloudhsm_mgmt_util::parameter::ValueKind;

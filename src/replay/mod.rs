@@ -2,19 +2,16 @@
 //! in-memory cluster, and compares their output with the recording. docs/reference/recordings.md
 //! describes the format.
 //!
-//! `kmu record --check` (`check`) and `kmu test` (`suite`) run scripts instead, and share the
-//! reports.
+//! `kmu record --check` (`check`) runs a script instead, and compares it in the same way.
 
 mod bless;
 mod check;
-mod cleanup;
 mod compare;
 mod confined_shell;
 mod context;
 mod diff;
 mod discovery;
 mod error;
-mod faults;
 mod files;
 mod header;
 mod hints;
@@ -24,34 +21,26 @@ mod plan;
 mod playback;
 mod player;
 mod prepared_keys;
-mod report;
 mod run;
-mod scratch_dir;
-mod script_runner;
 mod settings;
 mod setup;
 mod step;
-mod suite;
-mod system_error;
 
-use std::fmt;
-use std::io::{self, Write};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use crate::recording::{self, Recording};
+use crate::harness::report::text::argument;
+use crate::harness::report::{
+    ReplayReport, ReplayStatus, ReportOptions, ReportStyle, Reporter, Subcommand,
+};
+use crate::harness::{Diagnostic, ReplayError, ReplayResult, current_dir};
+use crate::recording::Recording;
 use crate::session_options::{SessionOptions, option_words, with_absolute_paths};
 pub use check::check;
 use context::ReplayContext;
 use discovery::Action;
 pub use header::{ClusterAge, header};
-pub use report::ReportStyle;
-use report::text::argument;
-pub use report::text::diff_texts;
-use report::{ReplayReport, ReplayStatus, ReportOptions, Reporter};
-pub use script_runner::ScriptTool;
-pub use suite::TestOptions;
-pub(crate) use suite::{SCRIPT_OPTIONS, test};
 
 /// The options of a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args)]
@@ -92,25 +81,6 @@ pub struct ReplayOptions {
     /// The format of the results.
     #[arg(skip)]
     pub style: ReportStyle,
-}
-
-/// The command whose results are reported. It decides the wording of totals and advice.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Subcommand {
-    #[default]
-    Replay,
-    Check,
-    Test,
-}
-
-impl Subcommand {
-    fn name(self) -> &'static str {
-        match self {
-            Self::Replay => "kmu replay",
-            Self::Check => "kmu record --check",
-            Self::Test => "kmu test",
-        }
-    }
 }
 
 impl ReplayOptions {
@@ -157,72 +127,6 @@ impl ReplayOptions {
     }
 }
 
-/// An error in a recording, or a warning about it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Diagnostic {
-    /// The 1-based line number, or `None` if the diagnostic is about the whole recording.
-    line: Option<usize>,
-    reason: String,
-}
-
-impl Diagnostic {
-    fn at(line: usize, reason: impl fmt::Display) -> Self {
-        Self { line: Some(line), reason: reason.to_string() }
-    }
-
-    fn without_line(reason: impl fmt::Display) -> Self {
-        Self { line: None, reason: reason.to_string() }
-    }
-}
-
-impl From<recording::Error> for Diagnostic {
-    fn from(error: recording::Error) -> Self {
-        Self { line: error.line(), reason: error.to_string() }
-    }
-}
-
-impl From<io::Error> for Diagnostic {
-    fn from(error: io::Error) -> Self {
-        Self::without_line(error)
-    }
-}
-
-impl fmt::Display for Diagnostic {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let Some(line) = self.line {
-            write!(formatter, "line {line}: ")?;
-        }
-        formatter.write_str(&self.reason)
-    }
-}
-
-/// The result of a replay, ordered from best to worst. Combining results takes the worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ReplayResult {
-    Same,
-    /// The output differs from the recording, there was a warning under `--deny-warnings`, or a
-    /// `--fault` was never triggered under `--strict`.
-    Different,
-    Unreadable,
-}
-
-/// An error that ends the whole run.
-#[derive(Debug)]
-pub enum ReplayError {
-    /// The results can't be printed.
-    Output(io::Error),
-    System(SystemError),
-}
-
-/// A file system error that isn't about any one recording.
-#[derive(Debug, thiserror::Error)]
-pub enum SystemError {
-    #[error("can't access the current directory: {0}")]
-    CurrentDirectory(io::Error),
-    #[error("--junit {}: {cause}", file.display())]
-    JunitReport { file: PathBuf, cause: io::Error },
-}
-
 /// Replays each recording in `paths` in turn, searching any directories, and reports to `sink`.
 ///
 /// `session` supplies defaults for the options that a recording doesn't set. The process's current
@@ -253,11 +157,6 @@ pub fn replay(
         reporter.add(report).map_err(ReplayError::Output)?;
     }
     reporter.finish()
-}
-
-fn current_dir() -> Result<PathBuf, ReplayError> {
-    std::env::current_dir()
-        .map_err(|error| ReplayError::System(SystemError::CurrentDirectory(error)))
 }
 
 /// Replays `report.file`, and adds the warnings, hints and transcript to `report`. With `--bless`,

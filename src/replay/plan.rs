@@ -2,8 +2,9 @@
 
 use super::compare::match_mode::{MatchMode, MatchModes};
 use super::error::SettingError;
+use super::settings;
 use super::step::{ReplayStep, StepAction, Terminator};
-use super::{Diagnostic, settings};
+use crate::harness::Diagnostic;
 use crate::recording::line::LEFT_OUT;
 use crate::recording::settings::SETUP_SETTINGS;
 use crate::recording::{LineKind, Recording};

@@ -2,10 +2,10 @@
 
 use super::compare::roles::RoleMap;
 use super::compare::{Hunk, has_differences};
-use super::faults::UntriggeredFaults;
 use super::plan::Plan;
 use super::prepared_keys::Guesses;
 use super::step::ReplayStep;
+use crate::harness::faults::UntriggeredFaults;
 use crate::shell::Explanation;
 use crate::shell::tool::LineOutcome;
 use crate::tools::key_mgmt_util::output::varying::reports;

@@ -5,8 +5,9 @@ use super::plan::Plan;
 use super::playback::Playback;
 use super::player::Player;
 use super::prepared_keys::Guesses;
-use super::scratch_dir::ScratchDir;
-use super::{Diagnostic, setup, system_error};
+use super::setup;
+use crate::harness::scratch_dir::ScratchDir;
+use crate::harness::{Diagnostic, system_error};
 
 /// How many times `run` retries a recording with different guesses about its key handles (see
 /// `PreparedKeys`).

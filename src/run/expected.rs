@@ -6,8 +6,8 @@ use std::path::Path;
 use similar::{Algorithm, DiffOp, capture_diff_slices};
 
 use super::Error;
+use crate::harness::diff_texts;
 use crate::recording;
-use crate::replay::diff_texts;
 use kmu_cluster_setup::read_whole::read_whole;
 use kmu_cluster_setup::{own, text};
 

@@ -83,6 +83,22 @@ fn modules_import_only_lower_layers() {
 }
 
 #[test]
+fn only_the_command_line_imports_golden_or_replay() {
+    for imported in ["golden", "replay"] {
+        let mut importing = BTreeSet::new();
+        for file in files("src/") {
+            let Some(module) = file["src/".len()..].strip_suffix(".rs") else { continue };
+            let module: Vec<_> = module.trim_end_matches("/mod").split('/').collect();
+            let names = imports(&read(&file), module.len());
+            if module[0] != imported && names.iter().any(|name| name == imported) {
+                importing.insert(module[0].to_owned());
+            }
+        }
+        assert_eq!(Vec::from_iter(importing), ["cli"], "{imported}");
+    }
+}
+
+#[test]
 fn imported_tools_are_found_in_every_form() {
     let code = "use super::{a,\n    key_mgmt_util as b};\nf(super::cloudhsm_cli::NAME);\n\
         warn(\"use cloudhsm_mgmt_util\"); // and\n// cloudhsm_mgmt_util::NAME";

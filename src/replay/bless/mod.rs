@@ -10,12 +10,14 @@ use std::path::Path;
 
 use super::compare::has_differences;
 use super::context::ReplayContext;
-use super::diff::{self, Difference, Row};
+use super::diff::{self, Row};
 use super::plan::{self, Plan};
 use super::playback::Playback;
 use super::step::{ReplayStep, StepAction};
-use super::{Diagnostic, hints, run};
+use super::{hints, run};
 use crate::files::write_file::{Readers, write_file};
+use crate::harness::Diagnostic;
+use crate::harness::difference::Difference;
 use crate::recording::{EditedLine, Recording};
 use crate::shell::input::secrets::MASK;
 use crate::tools::key_mgmt_util::output::varying::SUCCEEDED;

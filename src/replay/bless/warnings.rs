@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use crate::replay::Diagnostic;
+use crate::harness::Diagnostic;
 use crate::replay::compare::has_differences;
 use crate::replay::compare::tokenize::created_handles;
 use crate::replay::plan::Plan;

@@ -4,9 +4,8 @@
 use similar::DiffTag;
 
 use super::script::ScriptRun;
+use crate::harness::difference::{Difference, DifferenceKind, operations};
 use crate::recording::{Recording, line};
-use crate::replay::compare::operations;
-use crate::replay::diff::{Difference, DifferenceKind};
 use crate::replay::files::split;
 use crate::replay::plan::{Plan, Setting};
 use crate::replay::step::StepAction;

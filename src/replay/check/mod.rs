@@ -13,13 +13,17 @@ use super::compare::compare_step;
 use super::compare::match_mode::MatchMode;
 use super::compare::roles::RoleMap;
 use super::context::ReplayContext;
-use super::diff::{self, Difference, DifferenceKind};
+use super::diff;
+use super::hints;
 use super::plan::{self, Plan};
 use super::playback::StepResult;
-use super::report::{ReplayReport, ReplayStatus, ReportOptions, ReportStyle, Reporter};
-use super::script_runner::ScriptTool;
 use super::step::{StepAction, Terminator};
-use super::{Diagnostic, ReplayError, ReplayResult, Subcommand, current_dir, hints};
+use crate::harness::difference::{Difference, DifferenceKind};
+use crate::harness::report::{
+    ReplayReport, ReplayStatus, ReportOptions, ReportStyle, Reporter, Subcommand,
+};
+use crate::harness::script_runner::ScriptTool;
+use crate::harness::{Diagnostic, ReplayError, ReplayResult, current_dir};
 use crate::recording::{Recording, line};
 use crate::session_options::{SessionOptions, with_absolute_paths};
 use crate::shell::input::words::quoted;

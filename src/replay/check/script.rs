@@ -2,17 +2,19 @@
 
 use std::path::Path;
 
+use crate::harness::faults::{InjectedFaults, UntriggeredFaults};
+use crate::harness::paths::EscapingPath;
+use crate::harness::scratch_dir::{FileError, ScratchDir};
+use crate::harness::script_runner::{FinishedLine, ScriptRunner, ScriptTool};
+use crate::harness::{Diagnostic, system_error};
 use crate::recording::{self, Recording};
 use crate::replay::compare::key_length;
 use crate::replay::context::ReplayContext;
-use crate::replay::error::{EscapingPath, FileError, SettingError};
-use crate::replay::faults::{InjectedFaults, UntriggeredFaults};
+use crate::replay::error::SettingError;
 use crate::replay::files::create_files;
 use crate::replay::header::{ClusterAge, faults_in, header};
 use crate::replay::plan::{self, Plan};
-use crate::replay::scratch_dir::ScratchDir;
-use crate::replay::script_runner::{FinishedLine, ScriptRunner, ScriptTool};
-use crate::replay::{Diagnostic, input, mgmt_input, system_error};
+use crate::replay::{input, mgmt_input};
 use crate::shell::input::line::Line;
 use crate::shell::input::words;
 use crate::shell::memory_io::MemoryIo;

@@ -7,18 +7,14 @@ pub mod roles;
 mod shape;
 pub mod tokenize;
 
-use std::time::{Duration, Instant};
-
-use similar::{Algorithm, DiffOp, DiffTag, capture_diff_slices_deadline};
+use similar::DiffTag;
 
 use super::step::{Abridged, ReplayStep, abridged};
+use crate::harness::difference::operations;
 use crate::tools::key_mgmt_util::output::Item;
 use match_mode::{MatchMode, MatchModes};
 use roles::RoleMap;
 use tokenize::{Segment, tokenize};
-
-/// How long to search for a minimal diff before settling for an approximate one.
-const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A group of consecutive lines in a diff.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,11 +51,6 @@ impl Hunk {
 
 pub fn has_differences(hunks: &[Hunk]) -> bool {
     hunks.iter().any(|hunk| !matches!(hunk, Hunk::Same(_)))
-}
-
-/// Returns the edits that turn `old` into `new`.
-pub fn operations(old: &[&str], new: &[&str]) -> Vec<DiffOp> {
-    capture_diff_slices_deadline(Algorithm::Myers, old, new, Some(Instant::now() + TIMEOUT))
 }
 
 /// Compares a step's output with its expected output. The hunks index into the recording's lines.

@@ -1,7 +1,7 @@
 //! Runs a recording's setup commands, the `# before:` lines.
 
 use super::{MGMT_UTIL, Player};
-use crate::replay::Diagnostic;
+use crate::harness::Diagnostic;
 use crate::replay::compare::match_mode::MatchMode;
 use crate::replay::compare::tokenize::handles_in;
 use crate::replay::input::{self, CommandInput};

@@ -1,14 +1,15 @@
 //! Compares a step's output in the light of the session's keys and files.
 
 use super::Player;
+use crate::harness::{Diagnostic, system_error};
 use crate::hexadecimal;
 use crate::replay::compare::match_mode::{MatchMode, MatchModes};
 use crate::replay::compare::tokenize::{created_handles, handles_in};
 use crate::replay::compare::{compare_step, has_differences, key_length};
 use crate::replay::files::split;
+use crate::replay::input;
 use crate::replay::playback::StepResult;
 use crate::replay::step::{ReplayStep, StepAction};
-use crate::replay::{Diagnostic, input, system_error};
 use crate::shell::inspect::{self, Inspection};
 use crate::tools::key_mgmt_util::output::Item;
 use kmu_hsm::key::Key;

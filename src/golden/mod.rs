@@ -6,7 +6,7 @@
 mod diff;
 mod discovery;
 mod files;
-mod golden;
+mod golden_file;
 mod options;
 mod run;
 mod script;
@@ -16,9 +16,11 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use super::report::{ReplayReport, ReplayStatus, ReportOptions, ReportStyle, Reporter};
-use super::{Diagnostic, ReplayError, ReplayResult, Subcommand, current_dir};
-use golden::GoldenFile;
+use crate::harness::report::{
+    ReplayReport, ReplayStatus, ReportOptions, ReportStyle, Reporter, Subcommand,
+};
+use crate::harness::{Diagnostic, ReplayError, ReplayResult, current_dir};
+use golden_file::GoldenFile;
 pub(crate) use options::SCRIPT_OPTIONS;
 use script::Script;
 use verdict::Stop;
@@ -102,7 +104,7 @@ fn test_one(
 
     let script = Script::read(&report.file)?;
     let transcript = run::run(&script, &start_dir.join(&report.file), start_dir)?;
-    let new = golden::normalized(&transcript.text);
+    let new = golden_file::normalized(&transcript.text);
     let old = golden.read()?;
     if old.as_ref() == Some(&new) {
         return Ok(ReplayStatus::Same);

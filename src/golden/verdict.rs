@@ -3,9 +3,9 @@
 use std::io;
 
 use super::script::ScriptLine;
+use crate::harness::Diagnostic;
+use crate::harness::script_runner::{FinishedLine, ScriptTool};
 use crate::recording::{LineKind, prompt};
-use crate::replay::script_runner::FinishedLine;
-use crate::replay::{Diagnostic, ScriptTool};
 use crate::shell::tool::{LineOutcome, TRAILING_COMMENT_HINT};
 use crate::shell::{Explanation, Shell, inspect};
 use crate::tools::cloudhsm_mgmt_util::commands::login_type;

@@ -11,14 +11,13 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::diff::{Difference, DifferenceKind};
+use super::difference::{Difference, DifferenceKind};
 use super::faults::UntriggeredFaults;
-use super::{Diagnostic, ReplayError, ReplayResult, Subcommand};
+use super::{Diagnostic, ReplayError, ReplayResult};
 use crate::session_options::SessionOptions;
-use crate::shell::output::color;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::{report_error, without_passwords};
-use crate::shell::output::{workflow_commands, wrap};
+use crate::shell::output::{color, workflow_commands, wrap};
 use crate::tools::untriggered::Stage;
 use text::TextStyle;
 
@@ -43,6 +42,25 @@ impl ReportOptions {
         match &self.junit {
             Some(file) => junit_file::reserve(file, self.subcommand),
             None => Ok(()),
+        }
+    }
+}
+
+/// The command whose results are reported. It decides the wording of totals and advice.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Subcommand {
+    #[default]
+    Replay,
+    Check,
+    Test,
+}
+
+impl Subcommand {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Replay => "kmu replay",
+            Self::Check => "kmu record --check",
+            Self::Test => "kmu test",
         }
     }
 }

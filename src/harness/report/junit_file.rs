@@ -7,9 +7,9 @@ use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::Path;
 
-use super::junit;
+use super::{Subcommand, junit};
 use crate::files::write_file::{Readers, is_stream, write_file};
-use crate::replay::{ReplayError, Subcommand, SystemError};
+use crate::harness::{ReplayError, SystemError};
 use kmu_cluster_setup::own::{self, directory};
 
 /// How many bytes of an existing file to read when looking for the JUnit root element.

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use super::text::{self, TextStyle};
 use super::{ReplayReport, ReplayStatus};
-use crate::replay::Diagnostic;
-use crate::replay::diff::DifferenceKind;
+use crate::harness::Diagnostic;
+use crate::harness::difference::DifferenceKind;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
 use crate::shell::output::workflow_commands::escape_commands;

@@ -4,7 +4,8 @@ use clap::builder::Resettable;
 use clap::error::ErrorKind;
 use clap::{CommandFactory, FromArgMatches, Parser};
 
-use crate::replay::{Diagnostic, ScriptTool};
+use crate::harness::Diagnostic;
+use crate::harness::script_runner::ScriptTool;
 use crate::session_options::{SessionOptions, misspelled_command};
 use crate::shell::input::words::{self, Word};
 use crate::shell::tool::TRAILING_COMMENT_HINT;

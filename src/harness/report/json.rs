@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use super::{ReplayReport, ReplayStatus};
-use crate::replay::diff::Difference;
-use crate::replay::{Diagnostic, ReplayResult};
+use crate::harness::difference::Difference;
+use crate::harness::{Diagnostic, ReplayResult};
 use crate::shell::output::escape::escape_json;
 use crate::shell::output::messages::without_passwords;
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::text::{self, TextStyle};
-use super::{ReplayReport, ReplayStatus};
-use crate::replay::{Diagnostic, Subcommand};
+use super::{ReplayReport, ReplayStatus, Subcommand};
+use crate::harness::Diagnostic;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
 use crate::shell::output::workflow_commands::{LEGACY_PREFIX, starts_with_command};

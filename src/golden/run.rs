@@ -4,14 +4,14 @@ use std::io::Cursor;
 use std::path::Path;
 
 use super::files::TestFiles;
-use super::golden::FIRST_LINE;
+use super::golden_file::FIRST_LINE;
 use super::options::Header;
 use super::script::{Script, ScriptLine, Session};
 use super::verdict::{self, Stop};
+use crate::harness::faults::InjectedFaults;
+use crate::harness::script_runner::{FinishedLine, ScriptRunner, ScriptTool};
+use crate::harness::{Diagnostic, system_error};
 use crate::recording::{MAX_LENGTH, MAX_LINES};
-use crate::replay::faults::InjectedFaults;
-use crate::replay::script_runner::{FinishedLine, ScriptRunner};
-use crate::replay::{Diagnostic, ScriptTool, system_error};
 use crate::session_options::with_absolute_paths;
 use crate::shell::input::line::Line;
 use crate::shell::input::words::{self, Word};

@@ -1,9 +1,8 @@
 //! Diffs two golden files command by command. A plain diff would pair the output of unrelated
 //! commands, because most of it is alike.
 
+use crate::harness::difference::{Difference, operations};
 use crate::recording::{LineKind, prompt};
-use crate::replay::compare::operations;
-use crate::replay::diff::Difference;
 
 /// A command with its output, or the text before the first command.
 #[derive(Default)]

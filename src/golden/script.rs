@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use super::golden::read_as_utf8;
+use super::golden_file::read_as_utf8;
 use super::options::{Header, SCRIPT_OPTIONS};
+use crate::harness::Diagnostic;
 use crate::recording::settings::{MODE_SETTINGS, SETUP_SETTINGS};
 use crate::recording::{line, prompt};
-use crate::replay::Diagnostic;
 use crate::session_options::is_fault;
 use crate::shell::completion::suggest::is_typo;
 use crate::shell::input::words::Word;

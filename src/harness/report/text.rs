@@ -5,9 +5,9 @@ use std::path::Path;
 
 use similar::ChangeTag;
 
-use super::{ReplayReport, ReplayStatus, ReportOptions};
-use crate::replay::diff::{Difference, DifferenceKind};
-use crate::replay::{Diagnostic, ReplayResult, Subcommand};
+use super::{ReplayReport, ReplayStatus, ReportOptions, Subcommand};
+use crate::harness::difference::{Difference, DifferenceKind};
+use crate::harness::{Diagnostic, ReplayResult};
 use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;

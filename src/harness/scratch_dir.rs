@@ -4,8 +4,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use super::error::FileError;
-use super::input::check_path;
+use super::paths::{EscapingPath, check_path};
 use super::{Diagnostic, cleanup};
 use crate::files::private_dir::{PrivateDir, temp_dir};
 use crate::shell::warn;
@@ -16,6 +15,23 @@ pub struct ScratchDir {
     /// The path of the directory, which `cleanup` owns.
     pub path: PathBuf,
     start_dir: PathBuf,
+}
+
+/// Why an input file can't be created.
+#[derive(Debug, thiserror::Error)]
+pub enum FileError {
+    #[error(transparent)]
+    EscapingPath(#[from] EscapingPath),
+    #[error("{0}: links to a file outside the recording's directory")]
+    EscapingLink(String),
+    #[error("{0}: not a regular file")]
+    NotRegular(String),
+    #[error("{name}: {cause}; put the file next to the recording, or pass --files DIR")]
+    MissingSource { name: String, cause: io::Error },
+    #[error("{name}: can't create the file in the temporary directory (TMPDIR): {cause}")]
+    Write { name: String, cause: io::Error },
+    #[error("{name}: {cause}")]
+    Io { name: String, cause: io::Error },
 }
 
 impl ScratchDir {

@@ -3,11 +3,11 @@
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
-use super::golden;
-use crate::replay::error::{EscapingPath, FileError};
-use crate::replay::input::check_path;
-use crate::replay::scratch_dir::ScratchDir;
-use crate::replay::{Diagnostic, ScriptTool};
+use super::golden_file;
+use crate::harness::Diagnostic;
+use crate::harness::paths::{EscapingPath, check_path};
+use crate::harness::scratch_dir::{FileError, ScratchDir};
+use crate::harness::script_runner::ScriptTool;
 use crate::shell::Shell;
 use crate::shell::input::words::Word;
 use crate::shell::inspect::Inspection;
@@ -102,7 +102,7 @@ impl<'a> TestFiles<'a> {
             FileError::EscapingLink(name) => Error::Link(name),
             other => Error::Other(other),
         })?;
-        if matches!(golden::is_ours(&path), Ok(true)) {
+        if matches!(golden_file::is_ours(&path), Ok(true)) {
             return Err(Error::Golden(name.to_owned()));
         }
         Ok(())

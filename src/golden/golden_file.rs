@@ -6,9 +6,9 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use crate::files::write_file::{NewFile, Readers};
+use crate::harness::{Diagnostic, cleanup};
 use crate::recording::test_files::GOLDEN_EXTENSION;
 use crate::recording::{MAX_LENGTH, MAX_LINES};
-use crate::replay::{Diagnostic, cleanup};
 use kmu_cluster_setup::read_whole::read_whole;
 use kmu_cluster_setup::text::utf8;
 use zeroize::Zeroizing;
