@@ -170,7 +170,7 @@ pub(crate) fn misspelled_command(fault: &str) -> Option<String> {
 }
 
 /// Collapses the whitespace in a fault line. Returns `None` for an empty line or a comment.
-pub(crate) fn fault(line: &str) -> Option<String> {
+pub(crate) fn normalized_fault(line: &str) -> Option<String> {
     let fault = line.split_whitespace().collect::<Vec<_>>().join(" ");
     if fault.is_empty() || fault.starts_with('#') { None } else { Some(fault) }
 }

@@ -35,7 +35,7 @@ pub fn check_options(cli: &Cli) -> io::Result<Option<Exit>> {
         _ => Ok(()),
     };
     if let Err(error) = reserved {
-        return replay_failed(cli, error).map(Some);
+        return harness_failed(cli, error).map(Some);
     }
 
     if cli.has_misplaced_version_flag() {
@@ -127,8 +127,8 @@ pub fn check_recording(cli: &Cli, file: &Path) -> io::Result<Exit> {
 
     let style = ReportStyle::from_process(cli.output == Format::Json);
     match replay::check(file, &tool, start, &cli.session, style, &mut StandardOutput) {
-        Ok(result) => Ok(Exit::Replayed(result)),
-        Err(error) => replay_failed(cli, error),
+        Ok(result) => Ok(Exit::Compared(result)),
+        Err(error) => harness_failed(cli, error),
     }
 }
 
@@ -167,16 +167,16 @@ pub fn replay(
     };
 
     match replay::replay(recordings, &options, &cli.session, &mut StandardOutput) {
-        Ok(result) => Ok(Exit::Replayed(result)),
-        Err(error) => replay_failed(cli, error),
+        Ok(result) => Ok(Exit::Compared(result)),
+        Err(error) => harness_failed(cli, error),
     }
 }
 
 pub fn test(cli: &Cli, options: &golden::TestOptions) -> io::Result<Exit> {
     let style = ReportStyle::from_process(cli.output == Format::Json);
     match golden::test(options, style, &mut StandardOutput) {
-        Ok(result) => Ok(Exit::Replayed(result)),
-        Err(error) => replay_failed(cli, error),
+        Ok(result) => Ok(Exit::Compared(result)),
+        Err(error) => harness_failed(cli, error),
     }
 }
 
@@ -287,12 +287,12 @@ fn reject_mode(cli: &Cli, start: &Start, reason: &str) -> io::Result<Ended> {
     Ok(start.shell.refused())
 }
 
-fn replay_failed(cli: &Cli, error: harness::ReplayError) -> io::Result<Exit> {
+fn harness_failed(cli: &Cli, error: harness::Error) -> io::Result<Exit> {
     match error {
-        harness::ReplayError::Output(error) => Err(error),
-        harness::ReplayError::System(reason) => {
+        harness::Error::Output(error) => Err(error),
+        harness::Error::System(reason) => {
             fail(cli, &reason);
-            Ok(Exit::Replayed(harness::ReplayResult::Unreadable))
+            Ok(Exit::Compared(harness::Outcome::Unreadable))
         }
     }
 }

@@ -2,7 +2,7 @@
 //! far, and exits with 2.
 
 use super::mode::RunMode;
-use crate::harness::ReplayResult;
+use crate::harness::Outcome;
 use crate::run;
 use crate::shell::Ended;
 
@@ -16,7 +16,7 @@ pub enum Exit {
     Succeeded,
     /// `kmu cluster`, `kmu install` or `kmu library` failed.
     Failed,
-    Replayed(ReplayResult),
+    Compared(Outcome),
     Translated {
         /// Whether the translation needs manual changes.
         needs_attention: bool,
@@ -66,14 +66,14 @@ impl Exit {
             Self::Shell(Ended::Normally)
             | Self::Succeeded
             | Self::Translated { needs_attention: false }
-            | Self::Replayed(ReplayResult::Same) => 0,
+            | Self::Compared(Outcome::Same) => 0,
             Self::Shell(Ended::CommandFailed)
             | Self::IoError
             | Self::Failed
             | Self::Translated { needs_attention: true }
-            | Self::Replayed(ReplayResult::Different) => 1,
+            | Self::Compared(Outcome::Different) => 1,
             Self::Shell(Ended::Refused)
-            | Self::Replayed(ReplayResult::Unreadable)
+            | Self::Compared(Outcome::Unreadable)
             | Self::NotSwept
             | Self::NotTranslated => 2,
             Self::Ran(status) => status,

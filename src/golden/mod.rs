@@ -16,10 +16,8 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use crate::harness::report::{
-    ReplayReport, ReplayStatus, ReportOptions, ReportStyle, Reporter, Subcommand,
-};
-use crate::harness::{Diagnostic, ReplayError, ReplayResult, current_dir};
+use crate::harness::report::{Report, ReportOptions, ReportStyle, Reporter, Status, Subcommand};
+use crate::harness::{Diagnostic, Error, Outcome, current_dir};
 use golden_file::GoldenFile;
 pub(crate) use options::SCRIPT_OPTIONS;
 use script::Script;
@@ -61,14 +59,14 @@ pub(crate) fn test(
     options: &TestOptions,
     style: ReportStyle,
     sink: &mut dyn Write,
-) -> Result<ReplayResult, ReplayError> {
+) -> Result<Outcome, Error> {
     let start_dir = current_dir()?;
     let report_options = ReportOptions { style, ..options.for_reports() };
 
     let mut reporter = Reporter::new(&report_options, sink);
     for discovery::Found { path, error } in discovery::find(&options.paths) {
         let start = Instant::now();
-        let mut report = ReplayReport::new(path, &report_options);
+        let mut report = Report::new(path, &report_options);
         let result = match error {
             Some(error) => Err(Stop::Error(error)),
             None => test_one(&mut report, options, &start_dir),
@@ -76,26 +74,22 @@ pub(crate) fn test(
 
         report.status = match result {
             Ok(status) => status,
-            Err(Stop::Error(error)) => ReplayStatus::Error(error),
+            Err(Stop::Error(error)) => Status::Error(error),
             Err(Stop::Failure { reason, output, hints }) => {
                 report.script_failure = Some(reason);
                 report.failed_output = output;
                 report.hints = hints;
-                ReplayStatus::Different(Vec::new())
+                Status::Different(Vec::new())
             }
         };
         report.duration = start.elapsed();
-        reporter.add(report).map_err(ReplayError::Output)?;
+        reporter.add(report).map_err(Error::Output)?;
     }
     reporter.finish()
 }
 
 /// Runs the script `report.file`, and compares or updates its golden file.
-fn test_one(
-    report: &mut ReplayReport,
-    options: &TestOptions,
-    start_dir: &Path,
-) -> Result<ReplayStatus, Stop> {
+fn test_one(report: &mut Report, options: &TestOptions, start_dir: &Path) -> Result<Status, Stop> {
     let golden = GoldenFile::of(&report.file);
     if !report.file.is_symlink() && matches!(report.file.try_exists(), Ok(false)) {
         let reason = format!("the script is missing; restore it, or delete {golden}");
@@ -107,7 +101,7 @@ fn test_one(
     let new = golden_file::normalized(&transcript.text);
     let old = golden.read()?;
     if old.as_ref() == Some(&new) {
-        return Ok(ReplayStatus::Same);
+        return Ok(Status::Same);
     }
 
     // Warnings help to review a change. Once it is accepted, they would only be noise.
@@ -119,7 +113,7 @@ fn test_one(
         golden.write(&new)?;
         let action = if old.is_some() { "updated" } else { "created" };
         report.summary = Some(format!("{action} {golden}"));
-        return Ok(ReplayStatus::Rewritten(differences));
+        return Ok(Status::Rewritten(differences));
     }
 
     if old.is_none() {
@@ -127,5 +121,5 @@ fn test_one(
     }
     // Don't suggest `--bless` if it would refuse.
     report.script_failure = golden.check_replaceable().err();
-    Ok(ReplayStatus::Different(differences))
+    Ok(Status::Different(differences))
 }

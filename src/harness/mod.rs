@@ -19,7 +19,7 @@ pub use report::text::diff_texts;
 
 /// The result of a replay, ordered from best to worst. Combining results takes the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ReplayResult {
+pub enum Outcome {
     Same,
     /// The output differs from the recording, there was a warning under `--deny-warnings`, or a
     /// `--fault` was never triggered under `--strict`.
@@ -29,7 +29,7 @@ pub enum ReplayResult {
 
 /// An error that ends the whole run.
 #[derive(Debug)]
-pub enum ReplayError {
+pub enum Error {
     /// The results can't be printed.
     Output(io::Error),
     System(SystemError),
@@ -44,7 +44,6 @@ pub enum SystemError {
     JunitReport { file: PathBuf, cause: io::Error },
 }
 
-pub fn current_dir() -> Result<PathBuf, ReplayError> {
-    std::env::current_dir()
-        .map_err(|error| ReplayError::System(SystemError::CurrentDirectory(error)))
+pub fn current_dir() -> Result<PathBuf, Error> {
+    std::env::current_dir().map_err(|error| Error::System(SystemError::CurrentDirectory(error)))
 }

@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 use super::compare::tokenize::{created_handles, has_varying_values};
 use crate::hexadecimal;
 use crate::recording::line::setting;
-use crate::session_options::{ClockChoice, SessionOptions, fault, option_words};
+use crate::session_options::{ClockChoice, SessionOptions, normalized_fault, option_words};
 use crate::shell::input::secrets::MASK;
 use crate::shell::output::messages::warn_of_replay;
 use crate::shell::recorder::Header;
@@ -104,7 +104,8 @@ fn read_table(file: &Path) -> Option<Table> {
 /// Converts the `--fault` options and the `--faults` file to `# fault:` lines.
 fn fault_lines(session: &SessionOptions) -> String {
     let mut text = String::new();
-    let mut faults: Vec<_> = session.fault.iter().filter_map(|line| fault(line)).collect();
+    let mut faults: Vec<_> =
+        session.fault.iter().filter_map(|line| normalized_fault(line)).collect();
     if let Some(file) = &session.faults
         && file.exists()
     {
@@ -123,7 +124,7 @@ fn fault_lines(session: &SessionOptions) -> String {
 /// Reads the faults in a `--faults` file, dropping comments, empty lines and extra whitespace.
 /// Returns `None` if it isn't a readable regular file.
 pub fn faults_in(file: &Path) -> Option<Vec<String>> {
-    Some(read_regular(file)?.lines().filter_map(fault).collect())
+    Some(read_regular(file)?.lines().filter_map(normalized_fault).collect())
 }
 
 fn has_virtual_clock(session: &SessionOptions) -> bool {

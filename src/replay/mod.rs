@@ -31,10 +31,8 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use crate::harness::report::text::argument;
-use crate::harness::report::{
-    ReplayReport, ReplayStatus, ReportOptions, ReportStyle, Reporter, Subcommand,
-};
-use crate::harness::{Diagnostic, ReplayError, ReplayResult, current_dir};
+use crate::harness::report::{Report, ReportOptions, ReportStyle, Reporter, Status, Subcommand};
+use crate::harness::{Diagnostic, Error, Outcome, current_dir};
 use crate::recording::Recording;
 use crate::session_options::{SessionOptions, option_words, with_absolute_paths};
 pub use check::check;
@@ -136,25 +134,26 @@ pub fn replay(
     options: &ReplayOptions,
     session: &SessionOptions,
     sink: &mut dyn Write,
-) -> Result<ReplayResult, ReplayError> {
+) -> Result<Outcome, Error> {
     let start_dir = current_dir()?;
 
     let report_options = options.for_reports(session);
     let mut reporter = Reporter::new(&report_options, sink);
     for (file, action) in paths.iter().flat_map(|path| discovery::recordings(path, options)) {
         let start = Instant::now();
-        let mut report = ReplayReport::new(file, &report_options);
+        let mut report = Report::new(file, &report_options);
         report.status = match action {
-            Action::Replay => replay_one(&mut report, &start_dir, options, session)
-                .unwrap_or_else(ReplayStatus::Error),
+            Action::Replay => {
+                replay_one(&mut report, &start_dir, options, session).unwrap_or_else(Status::Error)
+            }
             Action::Skip(warning) => {
                 report.warnings.push(warning);
-                ReplayStatus::Skipped
+                Status::Skipped
             }
-            Action::Fail(error) => ReplayStatus::Error(error),
+            Action::Fail(error) => Status::Error(error),
         };
         report.duration = start.elapsed();
-        reporter.add(report).map_err(ReplayError::Output)?;
+        reporter.add(report).map_err(Error::Output)?;
     }
     reporter.finish()
 }
@@ -162,11 +161,11 @@ pub fn replay(
 /// Replays `report.file`, and adds the warnings, hints and transcript to `report`. With `--bless`,
 /// also updates the file.
 fn replay_one(
-    report: &mut ReplayReport,
+    report: &mut Report,
     start_dir: &Path,
     options: &ReplayOptions,
     session: &SessionOptions,
-) -> Result<ReplayStatus, Diagnostic> {
+) -> Result<Status, Diagnostic> {
     let recording = Recording::read(&report.file)?;
     let add_cause = |diagnostic| hints::with_cause(diagnostic, &recording, &report.file);
     let plan = plan::read(&recording).map_err(add_cause)?;
@@ -193,7 +192,7 @@ fn replay_one(
 
     let mut differences = diff::differences(&recording, &plan, &playback.steps);
     if differences.is_empty() {
-        return Ok(ReplayStatus::Same);
+        return Ok(Status::Same);
     }
     if options.verbose || options.bless {
         for difference in &mut differences {
@@ -205,15 +204,15 @@ fn replay_one(
         report.warnings.extend_from_slice(&blessed.warnings);
         // With `--deny-warnings`, any warning blocks the update.
         if report.is_denied() {
-            return Ok(ReplayStatus::Different(differences));
+            return Ok(Status::Different(differences));
         }
         blessed.write(&report.file, &recording)?;
-        return Ok(ReplayStatus::Rewritten(blessed.differences));
+        return Ok(Status::Rewritten(blessed.differences));
     }
 
     if let Some(line) = diff::truncated_line(&recording, &plan, &playback.steps) {
         return Err(Diagnostic::at(line, "the recording is cut off here"));
     }
     report.hints = hints::hints(&recording, &plan, &playback);
-    Ok(ReplayStatus::Different(differences))
+    Ok(Status::Different(differences))
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::text::{self, TextStyle};
-use super::{ReplayReport, ReplayStatus};
+use super::{Report, Status};
 use crate::harness::Diagnostic;
 use crate::harness::difference::DifferenceKind;
 use crate::shell::output::escape::escape_controls;
@@ -12,7 +12,7 @@ use crate::shell::output::workflow_commands::escape_commands;
 use kmu_cluster_setup::own::directory;
 
 /// Returns one annotation per error, mismatched command and warning, in that order.
-pub fn annotations(report: &ReplayReport) -> Vec<String> {
+pub fn annotations(report: &Report) -> Vec<String> {
     let file = file_property(report);
     if let Some(reason) = report.missing_golden() {
         return vec![annotate_diagnostic("error", &file, &reason)];
@@ -22,7 +22,7 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
     if let Some(error) = report.error() {
         lines.push(annotate_diagnostic("error", &file, error));
     }
-    if let ReplayStatus::Different(differences) = &report.status {
+    if let Status::Different(differences) = &report.status {
         for difference in differences {
             let heading = match difference.kind {
                 DifferenceKind::Output => "The output differs",
@@ -43,7 +43,7 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
 }
 
 /// Returns the recording's path, escaped for the `file` property of an annotation.
-fn file_property(report: &ReplayReport) -> String {
+fn file_property(report: &Report) -> String {
     let path = path_in_workspace(&report.file).unwrap_or_else(|| report.name());
     escaped(&escape_controls(path.trim_start_matches("./"))).replace(':', "%3A").replace(',', "%2C")
 }

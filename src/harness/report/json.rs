@@ -2,25 +2,25 @@
 
 use serde_json::{Value, json};
 
-use super::{ReplayReport, ReplayStatus};
+use super::{Report, Status};
 use crate::harness::difference::Difference;
-use crate::harness::{Diagnostic, ReplayResult};
+use crate::harness::{Diagnostic, Outcome};
 use crate::shell::output::escape::escape_json;
 use crate::shell::output::messages::without_passwords;
 
 /// Formats a recording's result as one line of JSON.
-pub fn object(report: &ReplayReport) -> String {
+pub fn object(report: &Report) -> String {
     let (status, differences) = match &report.status {
-        ReplayStatus::Same => ("same", &[][..]),
-        ReplayStatus::Rewritten(differences) => ("rewritten", &differences[..]),
-        ReplayStatus::Different(differences) => ("different", &differences[..]),
-        ReplayStatus::Skipped => ("skipped", &[][..]),
-        ReplayStatus::Error(_) => ("error", &[][..]),
+        Status::Same => ("same", &[][..]),
+        Status::Rewritten(differences) => ("rewritten", &differences[..]),
+        Status::Different(differences) => ("different", &differences[..]),
+        Status::Skipped => ("skipped", &[][..]),
+        Status::Error(_) => ("error", &[][..]),
     };
     let mut object = json!({
         "schema": 1,
         "file": report.name(),
-        "ok": report.result() == ReplayResult::Same,
+        "ok": report.result() == Outcome::Same,
         "status": status,
         "differences": differences.iter().map(difference).collect::<Value>(),
         "errors": report.error().into_iter().map(diagnostic).collect::<Value>(),

@@ -3,20 +3,16 @@
 use std::time::Duration;
 
 use super::text::{self, TextStyle};
-use super::{ReplayReport, ReplayStatus, Subcommand};
+use super::{Report, Status, Subcommand};
 use crate::harness::Diagnostic;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
 use crate::shell::output::workflow_commands::{LEGACY_PREFIX, starts_with_command};
 
 /// Builds the XML document. Each entry in `run_failures` becomes a failed test case with no file.
-pub fn document(
-    subcommand: Subcommand,
-    reports: &[ReplayReport],
-    run_failures: &[String],
-) -> String {
+pub fn document(subcommand: Subcommand, reports: &[Report], run_failures: &[String]) -> String {
     let suite = subcommand.name();
-    let mut cases: Vec<_> = reports.iter().map(TestCase::for_recording).collect();
+    let mut cases: Vec<_> = reports.iter().map(TestCase::for_file).collect();
     for reason in run_failures {
         cases.push(TestCase::for_run(suite, TestStatus::Failure, reason));
     }
@@ -58,7 +54,7 @@ impl TestCase {
         Self { name, status: Some(status), message, details, ..Self::default() }
     }
 
-    fn for_recording(report: &ReplayReport) -> Self {
+    fn for_file(report: &Report) -> Self {
         let describe = |diagnostic: &Diagnostic| without_passwords(&diagnostic.to_string());
         let warnings: String = report
             .warnings
@@ -67,8 +63,8 @@ impl TestCase {
             .collect();
 
         let outcome = match &report.status {
-            ReplayStatus::Error(error) => Self::with_details(TestStatus::Error, describe(error)),
-            ReplayStatus::Different(differences) => Self {
+            Status::Error(error) => Self::with_details(TestStatus::Error, describe(error)),
+            Status::Different(differences) => Self {
                 status: Some(TestStatus::Failure),
                 message: text::reason(report, differences),
                 details: text::details(report, differences, TextStyle::PLAIN),
@@ -76,8 +72,8 @@ impl TestCase {
             },
             // With `--deny-warnings`, a warning is a failure.
             _ if report.is_denied() => Self::with_details(TestStatus::Failure, warnings.clone()),
-            ReplayStatus::Skipped => Self::with_details(TestStatus::Skipped, warnings.clone()),
-            ReplayStatus::Same | ReplayStatus::Rewritten(_) => Self::default(),
+            Status::Skipped => Self::with_details(TestStatus::Skipped, warnings.clone()),
+            Status::Same | Status::Rewritten(_) => Self::default(),
         };
         Self {
             name: escape_controls(&report.name()),
@@ -144,14 +140,14 @@ fn test_suite(suite: &str, cases: &[TestCase]) -> String {
 }
 
 /// The line number of a recording's error, first difference or first warning.
-fn first_problem_line(report: &ReplayReport) -> Option<usize> {
+fn first_problem_line(report: &Report) -> Option<usize> {
     match &report.status {
-        ReplayStatus::Error(error) => error.line,
-        ReplayStatus::Different(differences) => match differences.first() {
+        Status::Error(error) => error.line,
+        Status::Different(differences) => match differences.first() {
             Some(first) => Some(first.line),
             None => report.script_failure.as_ref()?.line,
         },
-        ReplayStatus::Skipped if !report.is_denied() => None,
+        Status::Skipped if !report.is_denied() => None,
         _ => report.warnings.iter().find_map(|warning| warning.line),
     }
 }

@@ -9,18 +9,18 @@ use std::path::Path;
 
 use super::{Subcommand, junit};
 use crate::files::write_file::{Readers, is_stream, write_file};
-use crate::harness::{ReplayError, SystemError};
+use crate::harness::{Error, SystemError};
 use kmu_cluster_setup::own::{self, directory};
 
 /// How many bytes of an existing file to read when looking for the JUnit root element.
 const HEAD_LENGTH: u64 = 1024;
 
 /// Writes a placeholder report that marks the run as unfinished, creating its directory if needed.
-pub fn reserve(file: &Path, subcommand: Subcommand) -> Result<(), ReplayError> {
+pub fn reserve(file: &Path, subcommand: Subcommand) -> Result<(), Error> {
     write_placeholder(file, subcommand).map_err(|error| failed(file, error))
 }
 
-pub fn write(file: &Path, document: &str) -> Result<(), ReplayError> {
+pub fn write(file: &Path, document: &str) -> Result<(), Error> {
     write_file(file, document.as_bytes(), Readers::Unrestricted)
         .map_err(|error| failed(file, error))
 }
@@ -71,6 +71,6 @@ fn is_report(file: &Path) -> io::Result<bool> {
     Ok(matches!(name, Some("<testsuites" | "<testsuite")))
 }
 
-fn failed(file: &Path, cause: io::Error) -> ReplayError {
-    ReplayError::System(SystemError::JunitReport { file: file.to_owned(), cause })
+fn failed(file: &Path, cause: io::Error) -> Error {
+    Error::System(SystemError::JunitReport { file: file.to_owned(), cause })
 }

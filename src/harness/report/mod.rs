@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use super::difference::{Difference, DifferenceKind};
 use super::faults::UntriggeredFaults;
-use super::{Diagnostic, ReplayError, ReplayResult};
+use super::{Diagnostic, Error, Outcome};
 use crate::session_options::SessionOptions;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::{report_error, without_passwords};
@@ -38,7 +38,7 @@ pub struct ReportOptions {
 impl ReportOptions {
     /// Overwrites any previous JUnit report with a placeholder that marks this run as unfinished.
     /// Call this before anything that can fail.
-    pub fn reserve_report(&self) -> Result<(), ReplayError> {
+    pub fn reserve_report(&self) -> Result<(), Error> {
         match &self.junit {
             Some(file) => junit_file::reserve(file, self.subcommand),
             None => Ok(()),
@@ -84,9 +84,9 @@ impl ReportStyle {
 }
 
 /// The result of replaying one recording.
-pub struct ReplayReport {
+pub struct Report {
     pub file: PathBuf,
-    pub status: ReplayStatus,
+    pub status: Status,
     pub warnings: Vec<Diagnostic>,
     pub hints: Vec<String>,
     /// Why the script of `record --check` or `kmu test` fails, whatever its output.
@@ -105,7 +105,7 @@ pub struct ReplayReport {
     denies_warnings: bool,
 }
 
-pub enum ReplayStatus {
+pub enum Status {
     Same,
     Rewritten(Vec<Difference>),
     Different(Vec<Difference>),
@@ -114,11 +114,11 @@ pub enum ReplayStatus {
     Error(Diagnostic),
 }
 
-impl ReplayReport {
+impl Report {
     pub fn new(file: PathBuf, options: &ReportOptions) -> Self {
         Self {
             file,
-            status: ReplayStatus::Same,
+            status: Status::Same,
             warnings: Vec::new(),
             hints: Vec::new(),
             script_failure: None,
@@ -157,20 +157,18 @@ impl ReplayReport {
         without_passwords(&self.file.to_string_lossy())
     }
 
-    fn result(&self) -> ReplayResult {
+    fn result(&self) -> Outcome {
         match self.status {
-            ReplayStatus::Error(_) => ReplayResult::Unreadable,
-            ReplayStatus::Different(_) => ReplayResult::Different,
-            _ if self.is_denied() => ReplayResult::Different,
-            ReplayStatus::Same | ReplayStatus::Rewritten(_) | ReplayStatus::Skipped => {
-                ReplayResult::Same
-            }
+            Status::Error(_) => Outcome::Unreadable,
+            Status::Different(_) => Outcome::Different,
+            _ if self.is_denied() => Outcome::Different,
+            Status::Same | Status::Rewritten(_) | Status::Skipped => Outcome::Same,
         }
     }
 
     /// Whether saving the new output may fix a failure. An unchanged script would fail again.
     fn is_outdated(&self) -> bool {
-        let ReplayStatus::Different(differences) = &self.status else { return false };
+        let Status::Different(differences) = &self.status else { return false };
         if self.has_other_options {
             return false;
         }
@@ -180,7 +178,7 @@ impl ReplayReport {
 
     /// Why the test fails, if its golden file is missing.
     fn missing_golden(&self) -> Option<Diagnostic> {
-        let ReplayStatus::Different(_) = self.status else { return None };
+        let Status::Different(_) = self.status else { return None };
         let summary = Diagnostic::without_line(self.summary.as_ref()?);
         Some(self.script_failure.clone().unwrap_or(summary))
     }
@@ -191,7 +189,7 @@ impl ReplayReport {
     }
 
     fn error(&self) -> Option<&Diagnostic> {
-        if let ReplayStatus::Error(diagnostic) = &self.status { Some(diagnostic) } else { None }
+        if let Status::Error(diagnostic) = &self.status { Some(diagnostic) } else { None }
     }
 }
 
@@ -199,7 +197,7 @@ impl ReplayReport {
 pub struct Reporter<'a> {
     options: &'a ReportOptions,
     sink: &'a mut dyn Write,
-    reports: Vec<ReplayReport>,
+    reports: Vec<Report>,
     /// GitHub Actions annotations to print at the end. GitHub shows only ten per severity level in
     /// a step, so each recording's first annotation is printed right away and the rest wait here.
     deferred_annotations: String,
@@ -211,7 +209,7 @@ impl<'a> Reporter<'a> {
     }
 
     /// Prints one recording's result, and keeps it for the summary.
-    pub fn add(&mut self, mut report: ReplayReport) -> io::Result<()> {
+    pub fn add(&mut self, mut report: Report) -> io::Result<()> {
         let name = escape_controls(&report.name());
         for diagnostic in report.shown_warnings().iter().chain(report.error()) {
             // Either "FILE, line 3: …" or "FILE: …".
@@ -220,8 +218,8 @@ impl<'a> Reporter<'a> {
         }
 
         let ReportOptions { style, quiet, .. } = *self.options;
-        let has_passed = matches!(report.status, ReplayStatus::Same | ReplayStatus::Skipped)
-            && !report.is_denied();
+        let has_passed =
+            matches!(report.status, Status::Same | Status::Skipped) && !report.is_denied();
         let printed = if quiet && has_passed {
             String::new()
         } else if style.is_json {
@@ -247,16 +245,16 @@ impl<'a> Reporter<'a> {
     /// Prints the summary and writes the JUnit report, if requested. Returns the overall result,
     /// which is the worst of any recording: `Unreadable`, then `Different`, then `Same`. With
     /// `--strict`, a `--fault` that no recording triggered also counts as `Different`.
-    pub fn finish(mut self) -> Result<ReplayResult, ReplayError> {
+    pub fn finish(mut self) -> Result<Outcome, Error> {
         let failures = self.unused_fault_errors();
-        let results = self.reports.iter().map(ReplayReport::result);
-        let mut result = results.max().unwrap_or(ReplayResult::Same);
+        let results = self.reports.iter().map(Report::result);
+        let mut result = results.max().unwrap_or(Outcome::Same);
         if !failures.is_empty() {
-            result = result.max(ReplayResult::Different);
+            result = result.max(Outcome::Different);
         }
 
         // Write the JUnit report last, so that it doesn't show a pass if printing fails.
-        self.print_end(result, &failures).map_err(ReplayError::Output)?;
+        self.print_end(result, &failures).map_err(Error::Output)?;
         if let Some(file) = &self.options.junit {
             let document = junit::document(self.options.subcommand, &self.reports, &failures);
             junit_file::write(file, &document)?;
@@ -291,7 +289,7 @@ impl<'a> Reporter<'a> {
     }
 
     /// Prints the remaining annotations, the summary and the `failures` of the run as a whole.
-    fn print_end(&mut self, result: ReplayResult, failures: &[String]) -> io::Result<()> {
+    fn print_end(&mut self, result: Outcome, failures: &[String]) -> io::Result<()> {
         if self.options.style.is_annotated {
             let mut annotations: String =
                 failures.iter().map(|failure| github::run_error(failure)).collect();
@@ -299,7 +297,7 @@ impl<'a> Reporter<'a> {
             self.annotate(&annotations)?;
         }
 
-        let is_silent = self.options.quiet && result == ReplayResult::Same;
+        let is_silent = self.options.quiet && result == Outcome::Same;
         if !self.options.style.is_json && !is_silent {
             self.print(&text::summary(&self.reports, self.options))?;
         }

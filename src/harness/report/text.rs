@@ -5,9 +5,9 @@ use std::path::Path;
 
 use similar::ChangeTag;
 
-use super::{ReplayReport, ReplayStatus, ReportOptions, Subcommand};
+use super::{Report, ReportOptions, Status, Subcommand};
 use crate::harness::difference::{Difference, DifferenceKind};
-use crate::harness::{Diagnostic, ReplayResult};
+use crate::harness::{Diagnostic, Outcome};
 use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
@@ -41,7 +41,7 @@ pub fn diff_texts(expected: &str, actual: &str) -> String {
 }
 
 /// Formats one recording's transcript (with `--verbose`), differences and status line.
-pub fn report(report: &ReplayReport, style: TextStyle) -> String {
+pub fn report(report: &Report, style: TextStyle) -> String {
     let mut text: String = report.session.lines().map(|line| printable(line) + "\n").collect();
     if !text.is_empty() {
         text.push('\n');
@@ -49,8 +49,8 @@ pub fn report(report: &ReplayReport, style: TextStyle) -> String {
 
     match &report.status {
         _ if report.missing_golden().is_some() => {}
-        ReplayStatus::Different(differences) => text += &details(report, differences, style),
-        ReplayStatus::Rewritten(changes) if !report.is_denied() => {
+        Status::Different(differences) => text += &details(report, differences, style),
+        Status::Rewritten(changes) if !report.is_denied() => {
             text += &details(report, changes, style)
         }
         _ => {}
@@ -59,7 +59,7 @@ pub fn report(report: &ReplayReport, style: TextStyle) -> String {
 }
 
 /// Formats a line such as `ok    FILE`.
-fn status_line(report: &ReplayReport, style: TextStyle) -> String {
+fn status_line(report: &Report, style: TextStyle) -> String {
     let name = escape_controls(&report.name());
     let warnings = match report.warnings.len() {
         1 => String::from("1 warning"),
@@ -67,16 +67,16 @@ fn status_line(report: &ReplayReport, style: TextStyle) -> String {
     };
 
     let (color, text) = match &report.status {
-        ReplayStatus::Error(_) => (RED, format!("ERROR {name}")),
-        ReplayStatus::Different(differences) => {
+        Status::Error(_) => (RED, format!("ERROR {name}")),
+        Status::Different(differences) => {
             let suffix = if report.is_denied() { format!(", {warnings}") } else { String::new() };
             let reason = reason(report, differences);
             (RED, format!("FAIL  {name}: {reason}{suffix}"))
         }
         _ if report.is_denied() => (RED, format!("FAIL  {name}: {warnings} (--deny-warnings)")),
-        ReplayStatus::Same => (GREEN, format!("ok    {name}")),
-        ReplayStatus::Skipped => (YELLOW, format!("skip  {name}")),
-        ReplayStatus::Rewritten(differences) => {
+        Status::Same => (GREEN, format!("ok    {name}")),
+        Status::Skipped => (YELLOW, format!("skip  {name}")),
+        Status::Rewritten(differences) => {
             let label = if report.summary.is_some() { "bless" } else { "new" };
             (YELLOW, format!("{label:5} {name}: {}", reason(report, differences)))
         }
@@ -85,7 +85,7 @@ fn status_line(report: &ReplayReport, style: TextStyle) -> String {
 }
 
 /// Formats a recording's diffs or a failed command's output, followed by any hints.
-pub fn details(report: &ReplayReport, differences: &[Difference], style: TextStyle) -> String {
+pub fn details(report: &Report, differences: &[Difference], style: TextStyle) -> String {
     let mut text = String::new();
     for difference in differences {
         let title = match difference.kind {
@@ -110,7 +110,7 @@ pub fn details(report: &ReplayReport, differences: &[Difference], style: TextSty
     text
 }
 
-fn heading(report: &ReplayReport, number: usize, title: &str, style: TextStyle) -> String {
+fn heading(report: &Report, number: usize, title: &str, style: TextStyle) -> String {
     let name = escape_controls(&report.name());
     colored_line(&format!("--- {name}, line {number}: {}", printable(title)), BOLD, style)
 }
@@ -139,7 +139,7 @@ fn hint_lines(hint: &str, style: TextStyle) -> String {
 }
 
 /// Says in one line why a file fails, or how it was updated.
-pub fn reason(report: &ReplayReport, differences: &[Difference]) -> String {
+pub fn reason(report: &Report, differences: &[Difference]) -> String {
     if let Some(failure) = &report.script_failure {
         return escape_controls(&failure.to_string());
     }
@@ -219,11 +219,11 @@ fn without_whitespace(text: &str) -> String {
 }
 
 /// Formats the final summary: totals, failed recordings, and the `--bless` command to update them.
-pub fn summary(reports: &[ReplayReport], options: &ReportOptions) -> String {
+pub fn summary(reports: &[Report], options: &ReportOptions) -> String {
     let mut text = String::new();
     if reports.len() > 1 {
         text += &counts(reports, options.subcommand);
-        let failed = reports.iter().filter(|report| report.result() != ReplayResult::Same);
+        let failed = reports.iter().filter(|report| report.result() != Outcome::Same);
         let lines: String =
             failed.map(|report| failure_entry(report, options.subcommand)).collect();
         if !lines.is_empty() {
@@ -243,11 +243,11 @@ pub fn summary(reports: &[ReplayReport], options: &ReportOptions) -> String {
 }
 
 /// Formats a line of the final list of failures.
-fn failure_entry(report: &ReplayReport, subcommand: Subcommand) -> String {
+fn failure_entry(report: &Report, subcommand: Subcommand) -> String {
     let name = escape_controls(&report.name());
     let reason = match (subcommand, &report.status) {
-        (Subcommand::Test, ReplayStatus::Different(differences)) => reason(report, differences),
-        (Subcommand::Test, ReplayStatus::Error(error)) => {
+        (Subcommand::Test, Status::Different(differences)) => reason(report, differences),
+        (Subcommand::Test, Status::Error(error)) => {
             escape_controls(&without_passwords(&error.to_string()))
         }
         _ => return format!("  {name}\n"),
@@ -273,16 +273,16 @@ fn bless_suggestion(files: &[String], options: &ReportOptions) -> String {
 }
 
 /// Formats the totals, such as "3 same, 1 different, 0 not replayed".
-fn counts(reports: &[ReplayReport], subcommand: Subcommand) -> String {
+fn counts(reports: &[Report], subcommand: Subcommand) -> String {
     let [mut same, mut different, mut errors, mut rewritten, mut skipped, mut denied] = [0; 6];
     for report in reports {
         match report.status {
-            ReplayStatus::Error(_) => errors += 1,
-            ReplayStatus::Different(_) => different += 1,
+            Status::Error(_) => errors += 1,
+            Status::Different(_) => different += 1,
             _ if report.is_denied() => denied += 1,
-            ReplayStatus::Same => same += 1,
-            ReplayStatus::Rewritten(_) => rewritten += 1,
-            ReplayStatus::Skipped => skipped += 1,
+            Status::Same => same += 1,
+            Status::Rewritten(_) => rewritten += 1,
+            Status::Skipped => skipped += 1,
         }
     }
 

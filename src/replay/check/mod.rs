@@ -19,11 +19,9 @@ use super::plan::{self, Plan};
 use super::playback::StepResult;
 use super::step::{StepAction, Terminator};
 use crate::harness::difference::{Difference, DifferenceKind};
-use crate::harness::report::{
-    ReplayReport, ReplayStatus, ReportOptions, ReportStyle, Reporter, Subcommand,
-};
+use crate::harness::report::{Report, ReportOptions, ReportStyle, Reporter, Status, Subcommand};
 use crate::harness::script_runner::ScriptTool;
-use crate::harness::{Diagnostic, ReplayError, ReplayResult, current_dir};
+use crate::harness::{Diagnostic, Error, Outcome, current_dir};
 use crate::recording::{Recording, line};
 use crate::session_options::{SessionOptions, with_absolute_paths};
 use crate::shell::input::words::quoted;
@@ -39,7 +37,7 @@ pub fn check(
     session: &SessionOptions,
     style: ReportStyle,
     sink: &mut dyn Write,
-) -> Result<ReplayResult, ReplayError> {
+) -> Result<Outcome, Error> {
     let start_dir = current_dir()?;
     let context = ReplayContext {
         start_dir: &start_dir,
@@ -51,23 +49,23 @@ pub fn check(
     let options =
         ReportOptions { subcommand: Subcommand::Check, style, ..ReportOptions::default() };
 
-    let mut report = ReplayReport::new(file.to_owned(), &options);
+    let mut report = Report::new(file.to_owned(), &options);
     report.status = match run_and_compare(&mut report, tool, start, &context) {
         Ok(differences) if differences.is_empty() && report.script_failure.is_none() => {
-            ReplayStatus::Same
+            Status::Same
         }
-        Ok(differences) => ReplayStatus::Different(differences),
-        Err(error) => ReplayStatus::Error(error),
+        Ok(differences) => Status::Different(differences),
+        Err(error) => Status::Error(error),
     };
 
     let mut reporter = Reporter::new(&options, sink);
-    reporter.add(report).map_err(ReplayError::Output)?;
+    reporter.add(report).map_err(Error::Output)?;
     reporter.finish()
 }
 
 /// Returns the differences, and adds the warnings, the hints and any other failure to `report`.
 fn run_and_compare(
-    report: &mut ReplayReport,
+    report: &mut Report,
     tool: &ScriptTool,
     start: Start,
     context: &ReplayContext<'_>,

@@ -179,9 +179,9 @@ fn value_secrecy(word: &str, option: Option<&Arg>) -> Secrecy {
 
 /// Whether the `value` of the option `name` may include a password, as in `user:password`.
 fn may_hold_password(name: &str, value: &str) -> bool {
-    let is_odd_user =
+    let is_user_with_password =
         NAMES.contains(&name) && (value.contains(':') || value.contains(PASSWORD_OPTION));
-    is_odd_user || runs_into_password(value)
+    is_user_with_password || runs_into_password(value)
 }
 
 /// Whether a missing space has joined a value with an option such as `--password=…`.
