@@ -76,10 +76,8 @@ pub(crate) fn test(
             Ok(status) => status,
             Err(Stop::Error(error)) => Status::Error(error),
             Err(Stop::Failure { reason, output, hints }) => {
-                report.script_failure = Some(reason);
-                report.failed_output = output;
                 report.hints = hints;
-                Status::Different(Vec::new())
+                Status::Failed { reason, output, differences: Vec::new() }
             }
         };
         report.duration = start.elapsed();
@@ -112,14 +110,17 @@ fn test_one(report: &mut Report, options: &TestOptions, start_dir: &Path) -> Res
     if options.bless {
         golden.write(&new)?;
         let action = if old.is_some() { "updated" } else { "created" };
-        report.summary = Some(format!("{action} {golden}"));
-        return Ok(Status::Rewritten(differences));
+        return Ok(Status::Blessed { summary: format!("{action} {golden}"), differences });
     }
 
-    if old.is_none() {
-        report.summary = Some(format!("{golden} is missing"));
-    }
     // Don't suggest `--bless` if it would refuse.
-    report.script_failure = golden.check_replaceable().err();
-    Ok(Status::Different(differences))
+    Ok(match (old, golden.check_replaceable()) {
+        (Some(_), Ok(())) => Status::Different(differences),
+        (Some(_), Err(reason)) => Status::failed(reason, differences),
+        (None, Ok(())) => {
+            let reason = Diagnostic::without_line(format!("{golden} is missing"));
+            Status::GoldenMissing { reason, differences, can_bless: true }
+        }
+        (None, Err(reason)) => Status::GoldenMissing { reason, differences, can_bless: false },
+    })
 }

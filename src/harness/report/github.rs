@@ -4,26 +4,23 @@ use std::path::Path;
 
 use super::text::{self, TextStyle};
 use super::{Report, Status};
-use crate::harness::Diagnostic;
 use crate::harness::difference::DifferenceKind;
+use crate::harness::{Diagnostic, Outcome};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
 use crate::shell::output::workflow_commands::escape_commands;
 use kmu_cluster_setup::own::directory;
 
-/// Returns one annotation per error, mismatched command and warning, in that order.
+/// Returns one annotation per mismatched command, error and warning, in that order.
 pub fn annotations(report: &Report) -> Vec<String> {
     let file = file_property(report);
-    if let Some(reason) = report.missing_golden() {
-        return vec![annotate_diagnostic("error", &file, &reason)];
+    if let Status::GoldenMissing { reason, .. } = &report.status {
+        return vec![annotate_diagnostic("error", &file, reason)];
     }
 
     let mut lines = Vec::new();
-    if let Some(error) = report.error() {
-        lines.push(annotate_diagnostic("error", &file, error));
-    }
-    if let Status::Different(differences) = &report.status {
-        for difference in differences {
+    if report.status.outcome() == Outcome::Different {
+        for difference in report.status.differences() {
             let heading = match difference.kind {
                 DifferenceKind::Output => "The output differs",
                 DifferenceKind::Command => "The script differs",
@@ -34,7 +31,7 @@ pub fn annotations(report: &Report) -> Vec<String> {
             lines.push(annotation("error", &file, difference.line, message.trim_end()));
         }
     }
-    if let Some(failure) = &report.script_failure {
+    if let Some(failure) = report.status.cause() {
         lines.push(annotate_diagnostic("error", &file, failure));
     }
     let level = if report.is_denied() { "error" } else { "warning" };

@@ -10,28 +10,30 @@ use crate::shell::output::messages::without_passwords;
 
 /// Formats a recording's result as one line of JSON.
 pub fn object(report: &Report) -> String {
-    let (status, differences) = match &report.status {
-        Status::Same => ("same", &[][..]),
-        Status::Rewritten(differences) => ("rewritten", &differences[..]),
-        Status::Different(differences) => ("different", &differences[..]),
-        Status::Skipped => ("skipped", &[][..]),
-        Status::Error(_) => ("error", &[][..]),
+    let status = match report.status {
+        Status::Same => "same",
+        Status::Blessed { .. } | Status::Rewritten(_) => "rewritten",
+        Status::Different(_)
+        | Status::Failed { .. }
+        | Status::GoldenMissing { .. }
+        | Status::OtherOptions { .. } => "different",
+        Status::Skipped => "skipped",
+        Status::Error(_) => "error",
     };
     let mut object = json!({
         "schema": 1,
         "file": report.name(),
         "ok": report.result() == Outcome::Same,
         "status": status,
-        "differences": differences.iter().map(difference).collect::<Value>(),
-        "errors": report.error().into_iter().map(diagnostic).collect::<Value>(),
+        "differences": report.status.differences().iter().map(difference).collect::<Value>(),
+        "errors": report.status.cause().into_iter().map(diagnostic).collect::<Value>(),
         "warnings": report.warnings.iter().map(diagnostic).collect::<Value>(),
         "hints": report.hints,
     });
-    if let Some(failure) = report.missing_golden().as_ref().or(report.script_failure.as_ref()) {
-        object["errors"] = json!([diagnostic(failure)]);
-    }
-    if !report.failed_output.is_empty() {
-        object["output"] = report.failed_output.as_slice().into();
+    if let Status::Failed { output, .. } = &report.status
+        && !output.is_empty()
+    {
+        object["output"] = output.as_slice().into();
     }
     if !report.session.is_empty() {
         object["session"] = report.session.as_str().into();

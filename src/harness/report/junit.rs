@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::text::{self, TextStyle};
 use super::{Report, Status, Subcommand};
-use crate::harness::Diagnostic;
+use crate::harness::{Diagnostic, Outcome};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
 use crate::shell::output::workflow_commands::{LEGACY_PREFIX, starts_with_command};
@@ -64,16 +64,16 @@ impl TestCase {
 
         let outcome = match &report.status {
             Status::Error(error) => Self::with_details(TestStatus::Error, describe(error)),
-            Status::Different(differences) => Self {
+            status if status.outcome() == Outcome::Different => Self {
                 status: Some(TestStatus::Failure),
-                message: text::reason(report, differences),
-                details: text::details(report, differences, TextStyle::PLAIN),
+                message: text::reason(status),
+                details: text::details(report, TextStyle::PLAIN),
                 ..Self::default()
             },
             // With `--deny-warnings`, a warning is a failure.
             _ if report.is_denied() => Self::with_details(TestStatus::Failure, warnings.clone()),
             Status::Skipped => Self::with_details(TestStatus::Skipped, warnings.clone()),
-            Status::Same | Status::Rewritten(_) => Self::default(),
+            _ => Self::default(),
         };
         Self {
             name: escape_controls(&report.name()),
@@ -142,10 +142,9 @@ fn test_suite(suite: &str, cases: &[TestCase]) -> String {
 /// The line number of a recording's error, first difference or first warning.
 fn first_problem_line(report: &Report) -> Option<usize> {
     match &report.status {
-        Status::Error(error) => error.line,
-        Status::Different(differences) => match differences.first() {
+        status if status.outcome() != Outcome::Same => match status.differences().first() {
             Some(first) => Some(first.line),
-            None => report.script_failure.as_ref()?.line,
+            None => status.cause()?.line,
         },
         Status::Skipped if !report.is_denied() => None,
         _ => report.warnings.iter().find_map(|warning| warning.line),

@@ -4,6 +4,7 @@ mod github;
 mod json;
 mod junit;
 pub mod junit_file;
+mod status;
 pub mod text;
 
 use std::collections::BTreeMap;
@@ -11,7 +12,6 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::difference::{Difference, DifferenceKind};
 use super::faults::UntriggeredFaults;
 use super::{Diagnostic, Error, Outcome};
 use crate::session_options::SessionOptions;
@@ -19,6 +19,7 @@ use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::{report_error, without_passwords};
 use crate::shell::output::{color, workflow_commands, wrap};
 use crate::tools::untriggered::Stage;
+pub use status::Status;
 use text::TextStyle;
 
 #[derive(Default)]
@@ -89,29 +90,12 @@ pub struct Report {
     pub status: Status,
     pub warnings: Vec<Diagnostic>,
     pub hints: Vec<String>,
-    /// Why the script of `record --check` or `kmu test` fails, whatever its output.
-    pub script_failure: Option<Diagnostic>,
-    /// The command that `script_failure` is about, and what it printed.
-    pub failed_output: Vec<String>,
-    /// Whether `record --check` lacks the recording's options, which recording again would drop.
-    pub has_other_options: bool,
-    /// Says that a golden file is missing or was written, in place of a count of differences.
-    pub summary: Option<String>,
     /// The transcript of the replayed session. Empty unless `--verbose` was given.
     pub session: String,
     pub duration: Duration,
     /// The `--fault` options that are still pending, by index; `None` if no session ran.
     unused_faults: Option<BTreeMap<usize, Stage>>,
     denies_warnings: bool,
-}
-
-pub enum Status {
-    Same,
-    Rewritten(Vec<Difference>),
-    Different(Vec<Difference>),
-    /// The recording wasn't replayed. A warning explains why.
-    Skipped,
-    Error(Diagnostic),
 }
 
 impl Report {
@@ -121,10 +105,6 @@ impl Report {
             status: Status::Same,
             warnings: Vec::new(),
             hints: Vec::new(),
-            script_failure: None,
-            failed_output: Vec::new(),
-            has_other_options: false,
-            summary: None,
             session: String::new(),
             duration: Duration::ZERO,
             unused_faults: None,
@@ -158,38 +138,8 @@ impl Report {
     }
 
     fn result(&self) -> Outcome {
-        match self.status {
-            Status::Error(_) => Outcome::Unreadable,
-            Status::Different(_) => Outcome::Different,
-            _ if self.is_denied() => Outcome::Different,
-            Status::Same | Status::Rewritten(_) | Status::Skipped => Outcome::Same,
-        }
-    }
-
-    /// Whether saving the new output may fix a failure. An unchanged script would fail again.
-    fn is_outdated(&self) -> bool {
-        let Status::Different(differences) = &self.status else { return false };
-        if self.has_other_options {
-            return false;
-        }
-        self.script_failure.is_none()
-            || differences.iter().any(|difference| difference.kind != DifferenceKind::Output)
-    }
-
-    /// Why the test fails, if its golden file is missing.
-    fn missing_golden(&self) -> Option<Diagnostic> {
-        let Status::Different(_) = self.status else { return None };
-        let summary = Diagnostic::without_line(self.summary.as_ref()?);
-        Some(self.script_failure.clone().unwrap_or(summary))
-    }
-
-    /// The warnings to print. A missing golden file has no diff to show them with.
-    fn shown_warnings(&self) -> &[Diagnostic] {
-        if self.missing_golden().is_some() { &[] } else { &self.warnings }
-    }
-
-    fn error(&self) -> Option<&Diagnostic> {
-        if let Status::Error(diagnostic) = &self.status { Some(diagnostic) } else { None }
+        let outcome = self.status.outcome();
+        if self.is_denied() { outcome.max(Outcome::Different) } else { outcome }
     }
 }
 
@@ -211,7 +161,13 @@ impl<'a> Reporter<'a> {
     /// Prints one recording's result, and keeps it for the summary.
     pub fn add(&mut self, mut report: Report) -> io::Result<()> {
         let name = escape_controls(&report.name());
-        for diagnostic in report.shown_warnings().iter().chain(report.error()) {
+        let diagnostics = match &report.status {
+            Status::Error(error) => report.warnings.iter().chain([error]).collect(),
+            // A test's warnings are shown only along with a diff.
+            Status::GoldenMissing { .. } => Vec::new(),
+            _ => Vec::from_iter(&report.warnings),
+        };
+        for diagnostic in diagnostics {
             // Either "FILE, line 3: …" or "FILE: …".
             let separator = if diagnostic.line.is_some() { "," } else { ":" };
             report_error(&format_args!("{name}{separator} {diagnostic}"));

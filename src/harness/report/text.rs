@@ -6,8 +6,8 @@ use std::path::Path;
 use similar::ChangeTag;
 
 use super::{Report, ReportOptions, Status, Subcommand};
+use crate::harness::Outcome;
 use crate::harness::difference::{Difference, DifferenceKind};
-use crate::harness::{Diagnostic, Outcome};
 use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
@@ -47,13 +47,9 @@ pub fn report(report: &Report, style: TextStyle) -> String {
         text.push('\n');
     }
 
-    match &report.status {
-        _ if report.missing_golden().is_some() => {}
-        Status::Different(differences) => text += &details(report, differences, style),
-        Status::Rewritten(changes) if !report.is_denied() => {
-            text += &details(report, changes, style)
-        }
-        _ => {}
+    // A new test's whole transcript would bury the other failures.
+    if !matches!(report.status, Status::GoldenMissing { .. } | Status::Error(_)) {
+        text += &details(report, style);
     }
     text + &status_line(report, style)
 }
@@ -66,28 +62,29 @@ fn status_line(report: &Report, style: TextStyle) -> String {
         number => format!("{number} warnings"),
     };
 
-    let (color, text) = match &report.status {
+    let reason = reason(&report.status);
+    let (color, text) = match report.status {
         Status::Error(_) => (RED, format!("ERROR {name}")),
-        Status::Different(differences) => {
+        Status::Different(_)
+        | Status::Failed { .. }
+        | Status::GoldenMissing { .. }
+        | Status::OtherOptions { .. } => {
             let suffix = if report.is_denied() { format!(", {warnings}") } else { String::new() };
-            let reason = reason(report, differences);
             (RED, format!("FAIL  {name}: {reason}{suffix}"))
         }
         _ if report.is_denied() => (RED, format!("FAIL  {name}: {warnings} (--deny-warnings)")),
         Status::Same => (GREEN, format!("ok    {name}")),
         Status::Skipped => (YELLOW, format!("skip  {name}")),
-        Status::Rewritten(differences) => {
-            let label = if report.summary.is_some() { "bless" } else { "new" };
-            (YELLOW, format!("{label:5} {name}: {}", reason(report, differences)))
-        }
+        Status::Blessed { .. } => (YELLOW, format!("bless {name}: {reason}")),
+        Status::Rewritten(_) => (YELLOW, format!("new   {name}: {reason}")),
     };
     colored_line(&text, color, style)
 }
 
 /// Formats a recording's diffs or a failed command's output, followed by any hints.
-pub fn details(report: &Report, differences: &[Difference], style: TextStyle) -> String {
+pub fn details(report: &Report, style: TextStyle) -> String {
     let mut text = String::new();
-    for difference in differences {
+    for difference in report.status.differences() {
         let title = match difference.kind {
             DifferenceKind::Output => &difference.title,
             DifferenceKind::Command => "the script differs",
@@ -97,8 +94,9 @@ pub fn details(report: &Report, differences: &[Difference], style: TextStyle) ->
         text += &explained_diff(difference, style);
     }
 
-    if let Some(Diagnostic { line: Some(number), .. }) = report.script_failure
-        && let Some((command, output)) = report.failed_output.split_first()
+    if let Status::Failed { reason, output, .. } = &report.status
+        && let Some(number) = reason.line
+        && let Some((command, output)) = output.split_first()
     {
         text += &heading(report, number, command, style);
         text.extend(output.iter().map(|line| printable(line) + "\n"));
@@ -139,14 +137,13 @@ fn hint_lines(hint: &str, style: TextStyle) -> String {
 }
 
 /// Says in one line why a file fails, or how it was updated.
-pub fn reason(report: &Report, differences: &[Difference]) -> String {
-    if let Some(failure) = &report.script_failure {
-        return escape_controls(&failure.to_string());
-    }
-    match &report.summary {
-        Some(summary) => escape_controls(summary),
-        None => count(differences),
-    }
+pub fn reason(status: &Status) -> String {
+    escape_controls(&match (status, status.cause()) {
+        (Status::Blessed { summary, .. }, _) => summary.clone(),
+        (Status::Error(error), _) => without_passwords(&error.to_string()),
+        (_, Some(cause)) => cause.to_string(),
+        (_, None) => count(status.differences()),
+    })
 }
 
 /// Formats a count such as "2 commands differ".
@@ -231,7 +228,7 @@ pub fn summary(reports: &[Report], options: &ReportOptions) -> String {
         }
     }
 
-    let outdated = reports.iter().filter(|report| report.is_outdated());
+    let outdated = reports.iter().filter(|report| report.status.is_outdated());
     let files: Vec<_> = outdated.map(|report| argument(&report.file)).collect();
     if !files.is_empty() {
         match options.subcommand {
@@ -245,14 +242,10 @@ pub fn summary(reports: &[Report], options: &ReportOptions) -> String {
 /// Formats a line of the final list of failures.
 fn failure_entry(report: &Report, subcommand: Subcommand) -> String {
     let name = escape_controls(&report.name());
-    let reason = match (subcommand, &report.status) {
-        (Subcommand::Test, Status::Different(differences)) => reason(report, differences),
-        (Subcommand::Test, Status::Error(error)) => {
-            escape_controls(&without_passwords(&error.to_string()))
-        }
-        _ => return format!("  {name}\n"),
-    };
-    format!("  {name}: {reason}\n")
+    match subcommand {
+        Subcommand::Test => format!("  {name}: {}\n", reason(&report.status)),
+        Subcommand::Replay | Subcommand::Check => format!("  {name}\n"),
+    }
 }
 
 /// Formats the advice to update `files` with `--bless`.
@@ -278,10 +271,13 @@ fn counts(reports: &[Report], subcommand: Subcommand) -> String {
     for report in reports {
         match report.status {
             Status::Error(_) => errors += 1,
-            Status::Different(_) => different += 1,
+            Status::Different(_)
+            | Status::Failed { .. }
+            | Status::GoldenMissing { .. }
+            | Status::OtherOptions { .. } => different += 1,
             _ if report.is_denied() => denied += 1,
             Status::Same => same += 1,
-            Status::Rewritten(_) => rewritten += 1,
+            Status::Blessed { .. } | Status::Rewritten(_) => rewritten += 1,
             Status::Skipped => skipped += 1,
         }
     }

@@ -50,26 +50,21 @@ pub fn check(
         ReportOptions { subcommand: Subcommand::Check, style, ..ReportOptions::default() };
 
     let mut report = Report::new(file.to_owned(), &options);
-    report.status = match run_and_compare(&mut report, tool, start, &context) {
-        Ok(differences) if differences.is_empty() && report.script_failure.is_none() => {
-            Status::Same
-        }
-        Ok(differences) => Status::Different(differences),
-        Err(error) => Status::Error(error),
-    };
+    report.status =
+        run_and_compare(&mut report, tool, start, &context).unwrap_or_else(Status::Error);
 
     let mut reporter = Reporter::new(&options, sink);
     reporter.add(report).map_err(Error::Output)?;
     reporter.finish()
 }
 
-/// Returns the differences, and adds the warnings, the hints and any other failure to `report`.
+/// Runs the script, and adds the warnings and hints to `report`.
 fn run_and_compare(
     report: &mut Report,
     tool: &ScriptTool,
     start: Start,
     context: &ReplayContext<'_>,
-) -> Result<Vec<Difference>, Diagnostic> {
+) -> Result<Status, Diagnostic> {
     if matches!(report.file.try_exists(), Ok(false)) {
         return Err(Diagnostic::without_line("no such recording; to create it, omit --check"));
     }
@@ -84,29 +79,28 @@ fn run_and_compare(
         _ => None,
     };
     if let Some(advice) = wrong_tool {
-        report.script_failure =
-            Some(Diagnostic::without_line("this is a recording of another tool"));
         report.hints.push(advice.to_owned());
-        return Ok(Vec::new());
+        let reason = Diagnostic::without_line("this is a recording of another tool");
+        return Ok(Status::failed(reason, Vec::new()));
     }
 
     let is_strict = start.shell.strict;
     let run = script::run(tool, start, &plan, context)?;
+    let mut failure = None;
     if run.stop.is_none() {
         if !run.has_commands {
-            report.script_failure = Some(Diagnostic::without_line("the script has no commands"));
-            return Ok(Vec::new());
+            let reason = Diagnostic::without_line("the script has no commands");
+            return Ok(Status::failed(reason, Vec::new()));
         }
         report.add_faults(&run.faults, &context.session);
         if is_strict && !run.faults.unused_options.is_empty() {
-            report.script_failure =
-                Some(Diagnostic::without_line("a --fault was never triggered (--strict)"));
+            failure = Some(Diagnostic::without_line("a --fault was never triggered (--strict)"));
         }
     }
 
     let commands = inputs::compare_commands(&recording, &plan, &run);
     let mut differences = inputs::compare_settings(&plan, &run.plan);
-    report.has_other_options = !differences.is_empty() || commands.lacks_login;
+    let has_other_options = !differences.is_empty() || commands.lacks_login;
     if differences.is_empty() {
         let results = compare_output(&plan, &run, commands.same_steps);
         differences = diff::differences(&recording, &plan, &results);
@@ -119,7 +113,7 @@ fn run_and_compare(
     }
 
     if let Some(stop) = &run.stop {
-        report.script_failure = Some(Diagnostic::without_line(&stop.summary));
+        failure = Some(Diagnostic::without_line(&stop.summary));
         for reason in &stop.reasons {
             if !differences.iter().any(|difference| difference.explanations.contains(reason)) {
                 report.hints.push(reason.clone());
@@ -139,7 +133,15 @@ fn run_and_compare(
             "the script couldn't read {name}, because the recording doesn't list that file"
         ));
     }
-    Ok(differences)
+
+    if has_other_options {
+        return Ok(Status::OtherOptions { differences, failure });
+    }
+    Ok(match failure {
+        Some(reason) => Status::failed(reason, differences),
+        None if differences.is_empty() => Status::Same,
+        None => Status::Different(differences),
+    })
 }
 
 /// Compares the output of the script's first `same_steps` steps, whose commands are the recording's.
