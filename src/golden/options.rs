@@ -6,7 +6,7 @@ use clap::{CommandFactory, FromArgMatches, Parser};
 
 use crate::harness::Diagnostic;
 use crate::harness::script_runner::ScriptTool;
-use crate::session_options::{SessionOptions, misspelled_command};
+use crate::session_options::{SessionOptions, misspelled_command, normalized_fault};
 use crate::shell::input::words::{self, Word};
 use crate::shell::tool::TRAILING_COMMENT_HINT;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
@@ -85,7 +85,7 @@ impl Header {
             return Err(Diagnostic::at(number, UNEXPECTED_WORD));
         }
         for fault in &session.fault[self.fault_lines.len()..] {
-            if fault.trim().is_empty() || fault.trim().starts_with('#') {
+            if normalized_fault(fault).is_none() {
                 return Err(Diagnostic::at(number, "--fault needs a fault, such as 'node 1 down'"));
             }
             if let Some(reason) = misspelled_command(fault) {

@@ -19,6 +19,7 @@ use crate::shell::memory_io::MemoryIo;
 use crate::shell::recorder::recorded_files::PublicFiles;
 use crate::shell::tool::LineOutcome;
 use crate::shell::{Presentation, Shell, inspect};
+use crate::tools::cloudhsm_mgmt_util::automatic_login;
 use crate::tools::cloudhsm_mgmt_util::servers::Servers;
 use crate::tools::cloudhsm_mgmt_util::tool::{CloudhsmMgmtUtil, asks_for_signed_file};
 use crate::tools::command_finder::{CommandFinder, ToolKind};
@@ -229,15 +230,15 @@ impl Test<'_> {
             return Err(Diagnostic::at(number, reason).into());
         };
         let command = match tool {
-            ScriptTool::KeyMgmtUtil => format!("loginHSM -u CU -s {DEFAULT_USER} -p {password}"),
-            ScriptTool::MgmtUtil(..) => format!("loginHSM CU {DEFAULT_USER} {password}"),
+            ScriptTool::KeyMgmtUtil => key_mgmt_util::run::login_line(DEFAULT_USER, password),
+            ScriptTool::MgmtUtil(..) => automatic_login::login_line(DEFAULT_USER, password),
         };
 
-        let finished = self.record(runner, Line::Text(command.into()), number)?;
+        let finished = self.record(runner, Line::Text(command), number)?;
         if !finished.outcome.is_success() {
             return Err(Stop::Failure {
                 reason: Diagnostic::at(number, "--login failed"),
-                output: verdict::command_and_output(&finished),
+                output: verdict::command_and_output(&finished).to_vec(),
                 hints: vec![String::from(
                     "to use another password, or to expect a failure, replace --login with loginHSM",
                 )],

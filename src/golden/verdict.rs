@@ -56,15 +56,7 @@ pub fn judge(
     }
     if let Some(omission) = shell.recorder()?.omission() {
         let reason = format!("a golden file can't hold this line: {omission}");
-        match &shell.current_line().command {
-            Some(name) if !name.starts_with(inspect::PREFIX) => {
-                hints.push(format!("check its arguments; \"help {name}\" shows the syntax"));
-            }
-            None if line.text.trim().len() == 1 => {
-                hints.push(String::from("if this is an answer, remove it; no question was asked"));
-            }
-            _ => {}
-        }
+        hints.extend(omission_hint(&line.text, shell.current_line().command.as_deref()));
         return Err(Stop::failure(Diagnostic::at(line.number, reason), hints));
     }
 
@@ -104,23 +96,12 @@ pub fn judge(
         }
         None => return Ok(()),
         Some(_) if !has_failed => String::from("should fail, but succeeded"),
+        Some(marker) if is_printed(&marker.text, output, usage_lines) => return Ok(()),
         Some(marker) => {
-            // Skip the command's own line. Any typo prints the usage text, so that counts only if
-            // the script asks for it.
-            let mut printed: Vec<_> = output.iter().skip(1).collect();
-            let has_syntax = printed.iter().any(|line| line.starts_with(SYNTAX));
-            if !marker.text.starts_with(SYNTAX) {
-                printed.truncate(printed.len().saturating_sub(usage_lines));
-                printed.retain(|line| !line.starts_with(SYNTAX));
-            }
-            if printed.iter().any(|line| line.contains(&marker.text)) {
-                return Ok(());
-            }
-
             if marker.text.contains(" #") {
                 hints.push(TRAILING_COMMENT_HINT.to_owned());
             }
-            if has_syntax {
+            if output.iter().any(|line| line.starts_with(SYNTAX)) {
                 hints.push(String::from("usage text counts only for \"# fails: Syntax\""));
             }
             format!("failed, but its output doesn't contain {:?}", marker.text)
@@ -129,7 +110,31 @@ pub fn judge(
 
     let command = current.command.as_deref().unwrap_or("the command");
     let reason = Diagnostic::at(line.number, format!("{command} {problem}"));
-    Err(Stop::Failure { reason, output: abridged(output, usage_lines), hints })
+    Err(Stop::Failure { reason, output: abridged(output.to_vec(), usage_lines), hints })
+}
+
+/// Whether the `output` after the command's own line contains `text`. Any typo prints the usage
+/// text, so that counts only if the script asks for it.
+fn is_printed(text: &str, output: &[String], usage_lines: usize) -> bool {
+    let mut printed: Vec<_> = output.iter().skip(1).collect();
+    if !text.starts_with(SYNTAX) {
+        printed.truncate(printed.len().saturating_sub(usage_lines));
+        printed.retain(|line| !line.starts_with(SYNTAX));
+    }
+    printed.iter().any(|line| line.contains(text))
+}
+
+/// Advice for a `line` that a golden file can't hold.
+fn omission_hint(line: &str, command: Option<&str>) -> Option<String> {
+    match command {
+        Some(name) if !name.starts_with(inspect::PREFIX) => {
+            Some(format!("check its arguments; \"help {name}\" shows the syntax"))
+        }
+        None if line.trim().len() == 1 => {
+            Some(String::from("if this is an answer, remove it; no question was asked"))
+        }
+        _ => None,
+    }
 }
 
 /// Returns the other tool's name if only that tool has this command, or this form of `loginHSM`.
@@ -175,7 +180,7 @@ fn abridged(mut output: Vec<String>, usage_lines: usize) -> Vec<String> {
 }
 
 /// Returns what a line added to the transcript, without the banner or spacing before its prompt.
-pub fn command_and_output(finished: &FinishedLine) -> Vec<String> {
+pub fn command_and_output(finished: &FinishedLine) -> &[String] {
     let is_output = |line: &&String| matches!(LineKind::classify(line), LineKind::Output(_));
-    finished.recorded.iter().skip_while(is_output).cloned().collect()
+    &finished.recorded[finished.recorded.iter().take_while(is_output).count()..]
 }

@@ -1,7 +1,7 @@
 //! Logs in to every server for `--login`.
 
 use super::servers::Servers;
-use crate::shell::input::words::quoted;
+use crate::shell::input::words::{Word, quoted};
 use crate::shell::tool::LineOutcome;
 use crate::shell::{Presentation, SilentCommand, journal};
 use crate::tools::environment_login::{CompletedLogin, log_in_with, login_request};
@@ -33,9 +33,12 @@ pub fn log_in(
 
 /// Builds the `loginHSM` command that represents `--login` in a recording.
 pub fn recorded(login: &CompletedLogin, servers: &Servers) -> SilentCommand {
-    let line = format!("loginHSM CU {} {}", quoted(&login.name), quoted(&login.password));
     let output = (0..servers.count()).map(|number| servers.success("loginHSM", number)).collect();
-    SilentCommand { line: line.into(), output }
+    SilentCommand { line: login_line(&login.name, &login.password), output }
+}
+
+pub fn login_line(name: &str, password: &str) -> Word {
+    format!("loginHSM CU {} {}", quoted(name), quoted(password)).into()
 }
 
 /// Stops at the first listed server that fails, so that a wrong password counts only once toward

@@ -6,7 +6,7 @@
 //! the results.
 
 mod arguments;
-mod automatic_login;
+pub(crate) mod automatic_login;
 pub mod command;
 pub mod commands;
 mod completion;

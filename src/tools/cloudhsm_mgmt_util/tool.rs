@@ -304,8 +304,7 @@ impl Tool for CloudhsmMgmtUtil {
     }
 
     fn has_trailing_comment(&self, words: &[Word]) -> bool {
-        let Some((name, arguments)) = words.split_first() else { return false };
-        let Lookup::Command(command) = commands::find(name) else { return false };
+        let Some((command, arguments)) = parse(words) else { return false };
 
         let values: Vec<_> = command.values(arguments).map(|(at, _)| at + 1).collect();
         has_trailing_comment(words, &values)
@@ -316,8 +315,7 @@ impl Tool for CloudhsmMgmtUtil {
     }
 
     fn files(&self, words: &[Word]) -> Vec<FileArgument> {
-        let Some((name, arguments)) = words.split_first() else { return Vec::new() };
-        let Lookup::Command(command) = commands::find(name) else { return Vec::new() };
+        let Some((command, arguments)) = parse(words) else { return Vec::new() };
 
         command
             .values(arguments)

@@ -9,7 +9,7 @@ use super::hints::{Hints, LOGIN};
 use super::output::{Indent, OutputFormat, json};
 use super::reply::Reply;
 use super::tool::KeyMgmtUtil;
-use crate::shell::input::words::{asks_for_help, quoted};
+use crate::shell::input::words::{Word, asks_for_help, quoted};
 use crate::shell::output::messages::report_error;
 use crate::shell::output::workflow_commands::escape_commands_in_json;
 use crate::shell::presentation::{Format, Persona};
@@ -207,10 +207,13 @@ fn recorded_login(
     CompletedLogin { name, password, status }: CompletedLogin,
     output: OutputFormat,
 ) -> SilentCommand {
-    let LoginSyntax { command, before_password, .. } = LOGIN;
-    let line = format!("{command} {} {before_password}{}", quoted(&name), quoted(&password));
     let output = output.render(&Reply::LoginReturned("Cfm3LoginHSM", status));
-    SilentCommand { line: line.into(), output }
+    SilentCommand { line: login_line(&name, &password), output }
+}
+
+pub(crate) fn login_line(name: &str, password: &str) -> Word {
+    let LoginSyntax { command, before_password, .. } = LOGIN;
+    format!("{command} {} {before_password}{}", quoted(name), quoted(password)).into()
 }
 
 /// Prints the real tool's error for unknown arguments, followed by `reason`. The text depends on
