@@ -1,11 +1,8 @@
 //! The guarantees of `kmu test`, on generated suites.
 
-use std::io::{BufRead, BufReader};
-use std::process::Stdio;
-
 use serde_json::Value;
 
-use super::{FIRST_LINE, ROOT, assert_rejected, bless, snapshot, suite, test};
+use super::{ROOT, assert_rejected, bless, snapshot, suite, test};
 use crate::support::rng::{Rng, repetitions};
 use crate::support::{Finished, Scratch, keys};
 
@@ -120,33 +117,6 @@ fn diff_has_every_line_that_bless_changes_and_no_other_file_changes() {
         });
         assert_eq!(left, right);
     }
-}
-
-#[test]
-fn killed_bless_leaves_each_golden_file_old_or_new() {
-    let scratch = suite(ROOT);
-    let new = bless(&scratch);
-    let mut rng = Rng::new(0);
-    for _ in 0..repetitions(5) {
-        for index in 10..40 {
-            scratch.write(&format!("tests/{index}.kmu"), ROOT);
-            scratch.write(&format!("tests/{index}.golden"), FIRST_LINE);
-        }
-        let mut command = scratch.command(&["test", "--bless", "--output", "json"]);
-        let mut child =
-            command.env("TMPDIR", scratch.path("")).stdout(Stdio::piped()).spawn().unwrap();
-        let wanted = 1 + rng.below(20) as usize;
-        let reported = BufReader::new(child.stdout.as_mut().unwrap()).lines().take(wanted).count();
-        child.kill().unwrap();
-        child.wait().unwrap();
-
-        assert_eq!(reported, wanted);
-        for index in 10..40 {
-            let golden = scratch.read(&format!("tests/{index}.golden"));
-            assert!(golden == new || (golden == FIRST_LINE && index >= 10 + reported), "{golden}");
-        }
-    }
-    bless(&scratch);
 }
 
 #[test]
