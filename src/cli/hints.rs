@@ -57,7 +57,7 @@ impl Cli {
         if self.strict { Some(format!("the faults file {name} does not exist")) } else { None }
     }
 
-    /// Returns an error if `kmu test` was given an option for sessions.
+    /// Returns an error if `kmu test` was given a session option.
     pub(super) fn test_option_error(&self) -> Option<String> {
         let option = self.stray_test_option.as_deref()?;
         let advice = if SCRIPT_OPTIONS.contains(&option) {

@@ -34,7 +34,7 @@ use kmu_cluster_setup::{Opened, Options, own, read_settings};
 
 const DEFAULT_SEED: u64 = 1;
 
-/// The result of a script that ran as it says.
+/// The result of a script whose commands all succeeded or failed as expected.
 #[derive(Default)]
 pub struct Transcript {
     /// The text of the golden file.

@@ -21,7 +21,7 @@ const SYNTAX: &str = "Syntax";
 pub enum Stop {
     /// The test can't be run or compared.
     Error(Diagnostic),
-    /// The script didn't run as it says. `output` is the command at fault, and what it printed.
+    /// The script failed. `output` is the command at fault, and what it printed.
     Failure { reason: Diagnostic, output: Vec<String>, hints: Vec<String> },
 }
 

@@ -1,4 +1,4 @@
-//! Deletes a replay's scratch directory, even on a fatal signal, because it may contain exported
+//! Deletes a session's scratch directory, even on a fatal signal, because it may contain exported
 //! keys.
 
 use std::io;
@@ -13,7 +13,7 @@ use crate::shell::signals;
 
 pub struct Cleanup {
     is_watching: bool,
-    /// The current scratch directory, if a replay is running.
+    /// The current scratch directory, if a session is running.
     pub directory: Option<PrivateDir>,
 }
 
@@ -40,10 +40,10 @@ impl Cleanup {
 fn clean_up(signal: i32) {
     let mut cleanup = lock();
     drop(cleanup.directory.take());
-    // Never release the lock, so that no other replay can start.
+    // Never release the lock, so that no other session can start.
     std::mem::forget(cleanup);
     if signal == SIGINT {
-        // On Ctrl-C, report the interruption and exit with status 1, as when a replay's output
+        // On Ctrl-C, report the interruption and exit with status 1, as when a session's output
         // differs.
         report_error(&"operation interrupted");
         low_level::exit(1);

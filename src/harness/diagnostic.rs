@@ -4,10 +4,10 @@ use std::{fmt, io};
 
 use crate::recording;
 
-/// An error in a recording, or a warning about it.
+/// An error in a script or recording, or a warning about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
-    /// The 1-based line number, or `None` if the diagnostic is about the whole recording.
+    /// The 1-based line number, or `None` if the diagnostic is about the whole file.
     pub line: Option<usize>,
     pub reason: String,
 }

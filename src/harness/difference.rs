@@ -9,13 +9,13 @@ use crate::tools::passwords::TranscriptMask;
 /// How long to search for a minimal diff before settling for an approximate one.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The diff for one step of a recording, such as a command, that didn't print the expected output.
+/// The diff for one step of a file, such as a command, that didn't print the expected output.
 #[derive(Default)]
 pub struct Difference {
     pub kind: DifferenceKind,
     /// The step's 1-based line number.
     pub line: usize,
-    /// The step's line in the recording, with passwords masked; empty for the output before the
+    /// The step's line in the file, with passwords masked; empty for the output before the
     /// first prompt.
     pub title: String,
     /// The number of lines above the first row.
@@ -26,7 +26,7 @@ pub struct Difference {
     pub explanations: Vec<String>,
     /// The same diff with one row in place of the failed command's usage text.
     pub folded: Option<Box<Self>>,
-    /// The rows, one per line. A string for each would take many times the recording's size.
+    /// The rows, one per line. A string for each would take many times the file's size.
     text: String,
     /// Hides the passwords in the rows, if they are from a transcript.
     mask: Option<TranscriptMask>,

@@ -1,4 +1,4 @@
-//! Warns about the injected faults that a replay never triggered.
+//! Warns about the injected faults that a session never triggered.
 
 use std::collections::BTreeMap;
 
@@ -9,11 +9,11 @@ use kmu_hsm::Cluster;
 use kmu_hsm::clock::Milliseconds;
 use kmu_hsm::settings::Node;
 
-/// Where the faults of a replay came from.
+/// Where the faults of a session came from.
 pub struct InjectedFaults {
-    /// The `--fault` options, followed by the recording's faults.
+    /// The `--fault` options, followed by the file's faults.
     pub faults: Vec<String>,
-    /// The line number in the recording for each of `faults`; `None` for a `--fault` option.
+    /// The line number in the file for each of `faults`; `None` for a `--fault` option.
     pub lines: Vec<Option<usize>>,
     /// The faults of the `--faults` file. They aren't reported, because many runs can share it.
     pub shared: Vec<String>,
@@ -21,7 +21,7 @@ pub struct InjectedFaults {
     pub cluster_line: Option<usize>,
 }
 
-/// The injected faults that a replay never triggered.
+/// The injected faults that a session never triggered.
 #[derive(Default)]
 pub struct UntriggeredFaults {
     /// One warning for each fault that was never triggered.
@@ -48,7 +48,7 @@ impl InjectedFaults {
     }
 
     /// Returns a warning for each fault that `cluster` didn't trigger, and each timer of `nodes`
-    /// that didn't expire, during a replay that took `elapsed` on its clock.
+    /// that didn't expire, during a session that took `elapsed` on its clock.
     pub fn untriggered_in(
         &self,
         cluster: &Cluster,
@@ -67,7 +67,7 @@ impl InjectedFaults {
                 let reason = format!("the fault {fault:?} {}", with_advice(stage));
                 result.warnings.push(Diagnostic::at(line, reason));
             } else {
-                // A fault without a line in the recording came from a `--fault` option.
+                // A fault without a line in the file came from a `--fault` option.
                 result.unused_options.insert(index, stage);
                 result.warnings.push(Diagnostic::without_line(unused_fault_warning(fault, stage)));
             }

@@ -17,11 +17,11 @@ use std::path::PathBuf;
 pub use diagnostic::Diagnostic;
 pub use report::text::diff_texts;
 
-/// The result of a replay, ordered from best to worst. Combining results takes the worst.
+/// The result of a run, ordered from best to worst. Combining results takes the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Outcome {
     Same,
-    /// The output differs from the recording, there was a warning under `--deny-warnings`, or a
+    /// The output differs, a script failed, there was a warning under `--deny-warnings`, or a
     /// `--fault` was never triggered under `--strict`.
     Different,
     Unreadable,
@@ -35,7 +35,7 @@ pub enum Error {
     System(SystemError),
 }
 
-/// A file system error that isn't about any one recording.
+/// A file system error that isn't about any one file.
 #[derive(Debug, thiserror::Error)]
 pub enum SystemError {
     #[error("can't access the current directory: {0}")]

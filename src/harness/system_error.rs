@@ -1,5 +1,5 @@
-//! Detects when a replay fails because of a system problem, such as a full disk, rather than
-//! because the output no longer matches the recording.
+//! Detects when a session fails because of a system problem, such as a full disk, rather than
+//! because the output has changed.
 
 use std::io::{self, Write};
 
@@ -7,7 +7,7 @@ use super::Diagnostic;
 
 /// Returns an error if a system problem, such as a full disk, is preventing writes to the scratch
 /// directory. Call this after an unexpected result, so that the real cause is reported. `line` is
-/// the recording's line number to show in the error, and `noted` is the error of a failed write.
+/// the file's line number to show in the error, and `noted` is the error of a failed write.
 pub fn check(noted: Option<String>, line: Option<usize>) -> Result<(), Diagnostic> {
     // `noted` covers only kmu's own failed writes, not failed reads or other programs' writes. If
     // it is `None`, write a test file to see whether the directory is still usable.

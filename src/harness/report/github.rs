@@ -1,4 +1,4 @@
-//! GitHub Actions workflow commands that annotate the failing lines of a recording.
+//! GitHub Actions workflow commands that annotate the failing lines of a file.
 
 use std::path::Path;
 
@@ -39,7 +39,7 @@ pub fn annotations(report: &Report) -> Vec<String> {
     lines
 }
 
-/// Returns the recording's path, escaped for the `file` property of an annotation.
+/// Returns the file's path, escaped for the `file` property of an annotation.
 fn file_property(report: &Report) -> String {
     let path = path_in_workspace(&report.file).unwrap_or_else(|| report.name());
     escaped(&escape_controls(path.trim_start_matches("./"))).replace(':', "%3A").replace(',', "%2C")

@@ -1,4 +1,4 @@
-//! Formats the result of a replay as one line of JSON, as described in docs/reference/json.md.
+//! Formats a result as one line of JSON, as described in docs/reference/json.md.
 
 use serde_json::{Value, json};
 
@@ -8,7 +8,7 @@ use crate::harness::{Diagnostic, Outcome};
 use crate::shell::output::escape::escape_json;
 use crate::shell::output::messages::without_passwords;
 
-/// Formats a recording's result as one line of JSON.
+/// Formats a file's result as one line of JSON.
 pub fn object(report: &Report) -> String {
     let status = match report.status {
         Status::Same => "same",

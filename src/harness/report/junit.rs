@@ -1,4 +1,4 @@
-//! A JUnit XML report with one test case per recording.
+//! A JUnit XML report with one test case per file.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ pub fn unfinished(subcommand: Subcommand) -> String {
 #[derive(Default)]
 struct TestCase {
     name: String,
-    /// The value of the `line` attribute; `None` if the test case isn't for a recording.
+    /// The value of the `line` attribute; `None` if the test case isn't for a file.
     line: Option<usize>,
     duration: Duration,
     /// Whether the test failed, had an error or was skipped; `None` if it passed.
@@ -139,7 +139,7 @@ fn test_suite(suite: &str, cases: &[TestCase]) -> String {
     )
 }
 
-/// The line number of a recording's error, first difference or first warning.
+/// The line number of a file's error, first difference or first warning.
 fn first_problem_line(report: &Report) -> Option<usize> {
     match &report.status {
         status if status.outcome() != Outcome::Same => match status.differences().first() {

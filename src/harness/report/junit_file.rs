@@ -1,6 +1,6 @@
 //! Writes the `--junit` file.
 //!
-//! Before the replays start, an old report is replaced with a placeholder, so that stale results
+//! Before a run starts, an old report is replaced with a placeholder, so that stale results
 //! aren't mistaken for new ones. A nonempty file that isn't a JUnit report is never overwritten.
 
 use std::fs::{self, File};

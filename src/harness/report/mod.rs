@@ -1,4 +1,4 @@
-//! Reports replay results as text, JSON, GitHub annotations or JUnit XML.
+//! Reports results as text, JSON, GitHub annotations or JUnit XML.
 
 mod github;
 mod json;
@@ -84,7 +84,7 @@ impl ReportStyle {
     }
 }
 
-/// The result of replaying one recording.
+/// The result of one test or recording.
 pub struct Report {
     pub file: PathBuf,
     pub status: Status,
@@ -125,13 +125,13 @@ impl Report {
         }
     }
 
-    /// Returns true if the recording has warnings and `--deny-warnings` was given. It then counts
+    /// Returns true if the file has warnings and `--deny-warnings` was given. It then counts
     /// as failed, and `--bless` doesn't update it.
     pub fn is_denied(&self) -> bool {
         self.denies_warnings && !self.warnings.is_empty()
     }
 
-    /// Returns the recording's path for display. A URL may have been passed as the path by mistake,
+    /// Returns the file's path for display. A URL may have been passed as the path by mistake,
     /// so any password in it is masked.
     fn name(&self) -> String {
         without_passwords(&self.file.to_string_lossy())
@@ -143,13 +143,13 @@ impl Report {
     }
 }
 
-/// Prints each recording's result as it arrives, and a summary at the end.
+/// Prints each file's result as it arrives, and a summary at the end.
 pub struct Reporter<'a> {
     options: &'a ReportOptions,
     sink: &'a mut dyn Write,
     reports: Vec<Report>,
     /// GitHub Actions annotations to print at the end. GitHub shows only ten per severity level in
-    /// a step, so each recording's first annotation is printed right away and the rest wait here.
+    /// a step, so each file's first annotation is printed right away and the rest wait here.
     deferred_annotations: String,
 }
 
@@ -158,7 +158,7 @@ impl<'a> Reporter<'a> {
         Self { options, sink, reports: Vec::new(), deferred_annotations: String::new() }
     }
 
-    /// Prints one recording's result, and keeps it for the summary.
+    /// Prints one file's result, and keeps it for the summary.
     pub fn add(&mut self, mut report: Report) -> io::Result<()> {
         let name = escape_controls(&report.name());
         let diagnostics = match &report.status {
@@ -186,7 +186,7 @@ impl<'a> Reporter<'a> {
         self.print(&printed)?;
 
         if style.is_annotated {
-            // GitHub shows only a few annotations, so each recording's first one gets priority.
+            // GitHub shows only a few annotations, so each file's first one gets priority.
             let mut annotations = github::annotations(&report).into_iter();
             self.annotate(&annotations.next().unwrap_or_default())?;
             self.deferred_annotations.extend(annotations);
@@ -199,8 +199,8 @@ impl<'a> Reporter<'a> {
     }
 
     /// Prints the summary and writes the JUnit report, if requested. Returns the overall result,
-    /// which is the worst of any recording: `Unreadable`, then `Different`, then `Same`. With
-    /// `--strict`, a `--fault` that no recording triggered also counts as `Different`.
+    /// which is the worst of any file: `Unreadable`, then `Different`, then `Same`. With
+    /// `--strict`, a `--fault` that no file triggered also counts as `Different`.
     pub fn finish(mut self) -> Result<Outcome, Error> {
         let failures = self.unused_fault_errors();
         let results = self.reports.iter().map(Report::result);

@@ -1,4 +1,4 @@
-//! Human-readable results: diffs, one status line per recording, and a summary.
+//! Human-readable results: diffs, one status line per file, and a summary.
 
 use std::collections::HashSet;
 use std::path::Path;
@@ -40,7 +40,7 @@ pub fn diff_texts(expected: &str, actual: &str) -> String {
     diff(&Difference::default().with_changes(&expected, &actual), TextStyle::PLAIN)
 }
 
-/// Formats one recording's transcript (with `--verbose`), differences and status line.
+/// Formats one file's transcript (with `--verbose`), differences and status line.
 pub fn report(report: &Report, style: TextStyle) -> String {
     let mut text: String = report.session.lines().map(|line| printable(line) + "\n").collect();
     if !text.is_empty() {
@@ -81,7 +81,7 @@ fn status_line(report: &Report, style: TextStyle) -> String {
     colored_line(&text, color, style)
 }
 
-/// Formats a recording's diffs or a failed command's output, followed by any hints.
+/// Formats a file's diffs or a failed command's output, followed by any hints.
 pub fn details(report: &Report, style: TextStyle) -> String {
     let mut text = String::new();
     for difference in report.status.differences() {
@@ -165,7 +165,7 @@ fn diff(difference: &Difference, style: TextStyle) -> String {
     let mut number = difference.offset;
     let mut is_skipping = false;
     for (index, (change, row)) in difference.rows().enumerate() {
-        // An inserted row has no line in the recording.
+        // An inserted row has no line in the file.
         if change != ChangeTag::Insert {
             number += 1;
         }
@@ -215,7 +215,7 @@ fn without_whitespace(text: &str) -> String {
     text.replace(char::is_whitespace, "")
 }
 
-/// Formats the final summary: totals, failed recordings, and the `--bless` command to update them.
+/// Formats the final summary: totals, failed files, and the `--bless` command to update them.
 pub fn summary(reports: &[Report], options: &ReportOptions) -> String {
     let mut text = String::new();
     if reports.len() > 1 {
