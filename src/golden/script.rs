@@ -7,7 +7,7 @@ use super::options::{Header, SCRIPT_OPTIONS};
 use crate::harness::Diagnostic;
 use crate::recording::settings::{MODE_SETTINGS, SETUP_SETTINGS};
 use crate::recording::{line, prompt};
-use crate::session_options::is_fault;
+use crate::session_options::{is_fault, normalized_fault};
 use crate::shell::completion::suggest::is_typo;
 use crate::shell::input::words::Word;
 use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
@@ -140,14 +140,16 @@ fn check_comment(comment: &str, number: usize) -> Result<(), Diagnostic> {
         || value.starts_with(cloudhsm_mgmt_util::NAME);
 
     let is_like_marker = word == "fails" || (resembles("fails") && (has_colon || rest.is_empty()));
-    let is_like_header = (name == "kmu" && has_colon) || (resembles("kmu") && has_options);
+    let is_like_header = resembles("kmu") && has_options;
+    let is_like_option = SCRIPT_OPTIONS.contains(&word)
+        || (has_colon && SCRIPT_OPTIONS.contains(&format!("--{name}").as_str()));
     // A recording can also choose its clock.
     let is_recording_setting = has_colon
         && (SETUP_SETTINGS.contains(&word) || MODE_SETTINGS.contains(&word) || word == "clock");
 
     let advice = if is_like_marker {
         "to expect a failure, write \"# fails: TEXT\""
-    } else if is_like_header || is_recording_setting || is_like_option(word, rest) {
+    } else if is_like_header || is_like_option || is_recording_setting || is_like_setup(comment) {
         "set options as in \"# kmu: --login --fault 'node 1 down'\""
     } else {
         return Ok(());
@@ -156,28 +158,22 @@ fn check_comment(comment: &str, number: usize) -> Result<(), Diagnostic> {
     Err(Diagnostic::at(number, reason))
 }
 
-/// Whether a comment that starts with `word` looks like one of a test's options.
-fn is_like_option(word: &str, rest: &str) -> bool {
-    if SCRIPT_OPTIONS.contains(&word) {
-        return true;
+/// Whether a comment looks like an attempt to set a fault, a cluster or `# kmu:` options.
+fn is_like_setup(comment: &str) -> bool {
+    let Some(name_end) = comment.find(|c: char| !c.is_alphabetic()) else { return false };
+    let name = comment[..name_end].to_lowercase();
+    let rest = comment[name_end..].trim_start();
+    if rest.starts_with(':') {
+        let resembles = |known| name == known || is_typo(&name, known);
+        // "Vault" is an ordinary word in a script about keys.
+        return name == "kmu" || resembles("cluster") || (resembles("fault") && name != "vault");
     }
 
-    let name = word.to_lowercase();
-    let value = rest.trim_start_matches([':', '=', ' ']);
-    let has_fault = !value.is_empty() && !value.trim_start().starts_with('#') && is_fault(value);
-    if !rest.starts_with(':') {
-        // Without a colon, only the value tells an option from prose.
-        let has_setting = || value.parse::<toml::Table>().is_ok_and(|table| !table.is_empty());
-        return (name == "fault" && has_fault) || (name == "cluster" && has_setting());
+    // Without a colon, only the value tells an option from prose.
+    let value = rest.trim_start_matches(['=', ' ']);
+    match name.as_str() {
+        "fault" => normalized_fault(value).is_some() && is_fault(value),
+        "cluster" => value.parse::<toml::Table>().is_ok_and(|table| !table.is_empty()),
+        _ => false,
     }
-
-    // Another first letter usually makes another word, such as "Vault".
-    let is_typo_of = |option: &str| {
-        is_typo(&name, option)
-            && name.chars().all(char::is_alphabetic)
-            && (name.starts_with(&option[..1]) || has_fault)
-    };
-    SCRIPT_OPTIONS.contains(&format!("--{name}").as_str())
-        || is_typo_of("fault")
-        || is_typo_of("cluster")
 }
