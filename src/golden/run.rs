@@ -272,7 +272,10 @@ impl Test<'_> {
         {
             let message = Diagnostic::at(line.number, known.text);
             match difference {
-                Difference::EndlessWait => return Err(Stop::failure(message, Vec::new())),
+                Difference::EndlessWait => {
+                    let hint = String::from("-timeout takes a number of seconds; 0 means no limit");
+                    return Err(Stop::failure(message, vec![hint]));
+                }
                 Difference::Curve | Difference::VerificationCurve => {
                     self.transcript.warnings.push(message);
                 }

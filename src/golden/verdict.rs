@@ -52,7 +52,7 @@ pub fn judge(
 ) -> Result<(), Stop> {
     let Explanation { reasons: mut hints, usage_lines } = shell.explanation();
     if let Some(other) = intended_tool(&line.text, tool) {
-        hints.push(format!("to use {other}, start a session with \"# kmu: {other}\""));
+        hints.push(format!("this line is for {other}; to switch tools, add \"# kmu: {other}\""));
     }
     if let Some(omission) = shell.recorder()?.omission() {
         let reason = format!("a golden file can't hold this line: {omission}");
@@ -73,7 +73,7 @@ pub fn judge(
         "if it should fail, put \"# fails: TEXT\" before it, where TEXT is part of its output";
 
     if finished.outcome == LineOutcome::Ran(ReturnCode::NOT_LOGGED_IN) {
-        hints.push(String::from("use loginHSM, or start the session with \"# kmu: --login\""));
+        hints.push(String::from("use loginHSM, or add --login to the session's \"# kmu:\" line"));
     }
     if !is_unanswered && let Some(requirement) = &current.unmet {
         hints.push(requirement.clone());

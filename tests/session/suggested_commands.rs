@@ -139,6 +139,13 @@ fn only_kmu_test_is_suggested_for_a_golden_test() {
         shell(&scratch, &format!("kmu test {}", path.trim_end_matches('?'))).succeeded();
     }
 
+    scratch.write("pasted.kmu", "Command:  listUsers\n");
+    let printed = shell(&scratch, "kmu replay pasted.kmu").stdout();
+    assert!(
+        printed.ends_with("kmu test pasted.kmu\n") && !printed.contains("--bless"),
+        "{printed}"
+    );
+
     shell(&scratch, "echo listUsers | kmu record --ephemeral r.kmu && kmu replay r.kmu")
         .succeeded();
 }

@@ -8,6 +8,7 @@ use similar::ChangeTag;
 use super::{Report, ReportOptions, Status, Subcommand};
 use crate::harness::Outcome;
 use crate::harness::difference::{Difference, DifferenceKind};
+use crate::recording::test_files;
 use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
@@ -228,8 +229,15 @@ pub fn summary(reports: &[Report], options: &ReportOptions) -> String {
         }
     }
 
-    let outdated = reports.iter().filter(|report| report.status.is_outdated());
-    let files: Vec<_> = outdated.map(|report| argument(&report.file)).collect();
+    let mut files = Vec::new();
+    for report in reports.iter().filter(|report| report.status.is_outdated()) {
+        // Updating a test's file as a recording would ruin it.
+        if options.subcommand != Subcommand::Test && test_files::is_test(&report.file) {
+            text += &hint_lines(&test_files::advice(&report.file), TextStyle::PLAIN);
+        } else {
+            files.push(argument(&report.file));
+        }
+    }
     if !files.is_empty() {
         match options.subcommand {
             Subcommand::Replay | Subcommand::Test => text += &bless_suggestion(&files, options),
