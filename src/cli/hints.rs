@@ -131,7 +131,7 @@ impl Cli {
     pub fn suggestion(&self) -> Option<String> {
         // Piping a test would run it on the stored cluster, where it could delete the user's keys.
         let path = Path::new(self.mode.first()?);
-        if test_files::is_test(path) {
+        if test_files::is_test(path) || test_files::has_scripts(path) {
             return Some(test_files::command(path));
         }
 
@@ -140,7 +140,7 @@ impl Cli {
         // the file doesn't exist.
         if word.contains(['.', '/']) || path.is_file() {
             if path.is_dir() {
-                return Some(test_files::command(path));
+                return None;
             }
             let word = quoted_path(word);
             return Some(format!("kmu < {word} or kmu scriptfile {word}"));

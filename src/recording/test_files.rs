@@ -18,6 +18,12 @@ pub fn is_test(file: &Path) -> bool {
     is_script(file) || (is_golden && file.with_extension(SCRIPT_EXTENSION).is_file())
 }
 
+/// Whether `directory` itself has a test's script. Its subdirectories aren't searched.
+pub fn has_scripts(directory: &Path) -> bool {
+    let Ok(entries) = directory.read_dir() else { return false };
+    entries.flatten().any(|entry| is_script(&entry.path()))
+}
+
 /// The command that runs the tests at `path`.
 pub fn command(path: &Path) -> String {
     format!("kmu test {}", quoted_path(&path.to_string_lossy()))

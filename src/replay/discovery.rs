@@ -35,25 +35,23 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
 
     // Not every `*.txt` file is a recording: some are the input files of other recordings.
     let survey = Survey::of(&candidates, options);
-    if has_tests && survey.recordings.is_empty() {
-        let reason = format!(
-            "this directory has golden tests, but no recordings; use: {}",
-            test_files::command(path)
-        );
-        return vec![(path.to_owned(), Action::Fail(Diagnostic::without_line(reason)))];
-    }
-
+    let has_only_tests = has_tests && survey.recordings.is_empty();
     let mut actions = Vec::new();
     for (file, search_result) in candidates {
+        let is_test_input = has_only_tests && file.is_file();
         let is_unreadable_directory = matches!(search_result, Action::Fail(_));
         if is_unreadable_directory {
             actions.push((file, search_result));
-        } else if let Some(action) = survey.action_for(&file) {
+        } else if !is_test_input && let Some(action) = survey.action_for(&file) {
             actions.push((file, action));
         }
     }
 
-    if actions.iter().all(|(_, action)| matches!(action, Action::Skip(_))) {
+    if has_only_tests {
+        let command = test_files::command(path);
+        let reason = format!("this directory has golden tests, but no recordings; use: {command}");
+        actions.push((path.to_owned(), Action::Fail(Diagnostic::without_line(reason))));
+    } else if actions.iter().all(|(_, action)| matches!(action, Action::Skip(_))) {
         let error = Diagnostic::without_line("no recordings (*.txt) to replay in this directory");
         actions.push((path.to_owned(), Action::Fail(error)));
     }

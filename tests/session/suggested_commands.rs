@@ -122,7 +122,7 @@ fn only_kmu_test_is_suggested_for_a_golden_test() {
     for script in [
         "kmu my*/a.kmu",
         "kmu --strict my*/a.golden",
-        "kmu my*/",
+        "kmu my*",
         "kmu replay my*/a.kmu",
         "kmu replay my*/pasted.kmu",
         "kmu replay --bless .",
@@ -138,6 +138,10 @@ fn only_kmu_test_is_suggested_for_a_golden_test() {
         let path = suggestion(&scratch, script, "kmu test ");
         shell(&scratch, &format!("kmu test {}", path.trim_end_matches('?'))).succeeded();
     }
+
+    assert!(shell(&scratch, "kmu bin/").stderr().ends_with("; see kmu --help\n"));
+    let errors = shell(&scratch, "ln -s gone link.txt && kmu replay .").stderr();
+    assert!(errors.contains("link.txt: ") && errors.contains("kmu test ."), "{errors}");
 
     scratch.write("pasted.kmu", "Command:  listUsers\n");
     let printed = shell(&scratch, "kmu replay pasted.kmu").stdout();
