@@ -223,7 +223,7 @@ fn suggest_test_option(error: &mut clap::Error) {
     }
 
     error.remove(ContextKind::SuggestedArg);
-    let tip = "to update the golden files, use '--bless'";
+    let tip = "if you meant to overwrite the golden files, the option is '--bless'";
     error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
 }
 
