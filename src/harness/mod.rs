@@ -35,7 +35,7 @@ pub enum Error {
     System(SystemError),
 }
 
-/// A file system error that isn't about any one file.
+/// A file system error that isn't about any one test or recording.
 #[derive(Debug, thiserror::Error)]
 pub enum SystemError {
     #[error("can't access the current directory: {0}")]

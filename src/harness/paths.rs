@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::shell::recorder::recorded_files::is_plain;
 
-/// A path that may lead outside the scratch directory.
+/// A path that may lead outside the scratch directory. The message is worded for a replay.
 #[derive(Debug, thiserror::Error)]
 #[error("{0:?} is outside the replay's directory; a recording can't read or write files elsewhere")]
 pub struct EscapingPath(pub String);

@@ -17,7 +17,7 @@ pub struct ScratchDir {
     start_dir: PathBuf,
 }
 
-/// Why an input file can't be created.
+/// Why an input file can't be created. The messages are worded for a replay.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
     #[error(transparent)]

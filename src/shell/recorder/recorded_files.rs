@@ -258,7 +258,7 @@ impl RecordedFiles {
         }
     }
 
-    /// Remembers which files the command wrote. `write_tracker` logs each write as it happens.
+    /// Remembers which files the command wrote.
     pub(super) fn note_written_files(&mut self) {
         let writes = write_tracker::finish();
         if self.system_error.is_none() {
