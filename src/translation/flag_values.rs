@@ -1,6 +1,7 @@
 //! The values of a `key_mgmt_util` command's flags. Only literal values are validated, because the
 //! shell expands the others at run time, and files may not exist yet.
 
+use super::key_names::reject_key_name;
 use super::word::ShellWord;
 use crate::tools::key_mgmt_util::language::{AnyFlag, Argument, Command, ValueHint};
 
@@ -99,13 +100,13 @@ fn check_value(flag: &dyn AnyFlag, value: Option<&ShellWord>) -> Result<(), Stri
         return Err(invalid());
     }
 
-    let Some(literal) = value.and_then(|word| word.value.as_deref()) else { return Ok(()) };
-    if declaration.key_name(literal).is_some() {
-        return Err(format!(
-            "{name} {literal} names a key by its label, which only kmu supports. In cloudhsm-cli, \
-                     select the key with --filter attr.label=LABEL attr.class=CLASS."
-        ));
+    if declaration.hint == ValueHint::Handle
+        && let Some(handle) = value
+    {
+        reject_key_name(handle)?;
     }
+
+    let Some(literal) = value.and_then(|word| word.value.as_deref()) else { return Ok(()) };
     // A file isn't checked, because it may not exist until the script runs.
     if declaration.hint != ValueHint::File && flag.read(literal).is_err() {
         return Err(invalid());

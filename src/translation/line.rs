@@ -68,7 +68,7 @@ pub fn is_literal(word: &str) -> bool {
 }
 
 /// The outermost `$(…)` and `$((…))` substitutions in a line of a here-document.
-fn substitutions(line: &str) -> Vec<String> {
+pub fn substitutions(line: &str) -> Vec<String> {
     if !line.contains("$(") {
         return Vec::new();
     }

@@ -1,5 +1,6 @@
 //! Translates `cloudhsm_mgmt_util` commands, whose arguments are positional.
 
+use super::key_names::reject_key_name;
 use super::key_use::{EVERY_KEY, attribute_name, attribute_query, boolean};
 use super::login::{self, translate_password};
 use super::new_command::{CommandKind, NewCommand};
@@ -8,6 +9,7 @@ use super::script::ScriptWriter;
 use super::word::ShellWord;
 use crate::shell::quoting::quoted;
 use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
+use crate::tools::cloudhsm_mgmt_util::parameter::ValueKind;
 use crate::tools::question::Question;
 use kmu_hsm::user::PASSWORD_LENGTH;
 
@@ -32,6 +34,10 @@ pub fn translate(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord])
         && has_invalid_length(&words[at])
     {
         return Err(String::from("The old tool rejected a password of this length."));
+    }
+
+    if let Some(at) = command.position(ValueKind::Handle, words) {
+        reject_key_name(&words[at])?;
     }
 
     let arguments: Vec<_> = command.values(words).map(|(at, _)| words[at].clone()).collect();

@@ -5,6 +5,7 @@
 mod command_file;
 mod flag_values;
 mod heredocs;
+mod key_names;
 mod key_use;
 mod legacy_tool;
 mod line;
