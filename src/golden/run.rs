@@ -285,6 +285,11 @@ impl Test<'_> {
         }
 
         verdict::judge(line, &finished, tool, &mut runner.shell)?;
+        if runner.shell.current_line().has_empty_listing {
+            let message = "$ keys found no key with this label, so the table is empty; if you \
+                           expected keys, correct the label";
+            self.transcript.warnings.push(Diagnostic::at(line.number, message));
+        }
         // An expected usage error may still have an unexpected cause, such as a mistyped label.
         if line.marker.is_none() || finished.outcome == LineOutcome::Refused {
             for warning in runner.shell.explanation().reasons {

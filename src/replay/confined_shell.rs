@@ -8,6 +8,7 @@ use crate::harness::paths::EscapingPath;
 use crate::shell::input::line::Line;
 use crate::shell::input::words::{self, Word};
 use crate::shell::memory_io::MemoryIo;
+use crate::shell::presentation::Persona;
 use crate::shell::{self, Shell};
 use crate::tools::cloudhsm_mgmt_util::servers::Servers;
 use crate::tools::cloudhsm_mgmt_util::tool::CloudhsmMgmtUtil;
@@ -43,8 +44,10 @@ impl ConfinedShell {
         let servers =
             Servers::connect_to(&setup.opened.cluster, wording, setup.servers.clone(), None)
                 .map_err(|error| cluster_start_error(&error))?;
+        let persona = if setup.output.is_extended() { Persona::Kmu } else { Persona::RealTool };
+        let tool = CloudhsmMgmtUtil::new(servers).with_persona(persona);
         Ok(Self {
-            shell: Shell::in_memory(CloudhsmMgmtUtil::new(servers), Self::options(), memory),
+            shell: Shell::in_memory(tool, Self::options(), memory),
             check_paths: mgmt_input::check_paths,
         })
     }

@@ -25,6 +25,8 @@ pub struct CurrentLine {
     pub lacks_answer: bool,
     /// The key that the command wrapped.
     pub wrapped_key: Option<Handle>,
+    /// Whether the line is `$ keys LABEL`, and found no key.
+    pub(crate) has_empty_listing: bool,
     /// How the real tool would have run the command differently.
     pub(crate) difference: Option<Difference>,
     /// Collected only if warnings aren't printed, as in a replay.

@@ -300,6 +300,9 @@ pub trait Console {
     /// Records which key the command wrapped. A replay needs its type to compare the length.
     fn note_wrapped_key(&mut self, _key: Handle) {}
 
+    /// Records that `$ keys LABEL` found no key, for `kmu test`.
+    fn note_empty_listing(&mut self) {}
+
     /// Records how the real tool would have run the command differently, for `kmu test`.
     fn note_difference(&mut self, _difference: Difference) {}
 

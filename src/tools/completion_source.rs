@@ -1,5 +1,6 @@
 //! The keys and users that tab completion offers.
 
+use super::key_name::KeyName;
 use crate::shell::completion::Choice;
 use kmu_hsm::key::Class;
 use kmu_hsm::names::{Handle, UserId};
@@ -32,6 +33,19 @@ impl CompletionSource {
             .filter(|(_, class, _)| wanted.is_none_or(|classes| classes.contains(class)));
         keys.map(|(handle, class, label)| Choice::new(handle, &format!("{class} {label}")))
             .collect()
+    }
+
+    /// `@LABEL` and `CLASS@LABEL` completions for the user's labeled keys in the `wanted` classes.
+    pub fn key_names(&self, wanted: &[Class]) -> Vec<Choice> {
+        let mut names = Vec::new();
+        for (_, class, label) in &self.own_keys {
+            if wanted.contains(class) && !label.is_empty() {
+                let name = KeyName::of_label(label);
+                names.push(Choice::new(name, ""));
+                names.push(Choice::new(KeyName { class: Some(*class), ..name }, ""));
+            }
+        }
+        names
     }
 }
 

@@ -58,6 +58,20 @@ reference  key                    label     notes
 }
 
 #[test]
+fn name_with_an_owner_shows_only_own_and_shared_keys() {
+    let scratch = with_a_pair();
+    let alice = "loginHSM -u CU -s alice -p example_pwd\ngenSymKey -t 31 -s 16 -l tutorial\n";
+    scratch.run(&["--strict"], alice).succeeded();
+
+    let pty = &mut open(&scratch, &["--login"], KEY_MGMT_UTIL);
+    assert_eq!(answer(pty, "keys EXAMPLE_USER/private@tutorial"), answer(pty, "keys 7"));
+    assert_eq!(
+        answer(pty, "keys alice/@tutorial"),
+        "None of your own or shared keys has the name \"alice/@tutorial\"."
+    );
+}
+
+#[test]
 fn small_window_shows_the_newest_keys_with_shortened_cells() {
     let scratch = with_a_pair();
     let alice = "loginHSM -u CU -s alice -p example_pwd\ngenSymKey -t 31 -s 16 -l hers -u 3\n";

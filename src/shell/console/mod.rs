@@ -520,6 +520,10 @@ impl Console for ShellConsole {
         self.line.wrapped_key = Some(key);
     }
 
+    fn note_empty_listing(&mut self) {
+        self.line.has_empty_listing = true;
+    }
+
     fn note_difference(&mut self, difference: Difference) {
         self.line.difference = Some(difference);
     }

@@ -8,11 +8,13 @@ use super::parameter::{HIDDEN, Parameter, ValueKind};
 use super::secrets;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
-use crate::tools::existence::{is_unknown_key, is_unknown_user};
+use crate::shell::presentation::Persona;
+use crate::tools::existence::{UNKNOWN_KEY, is_unknown_key, is_unknown_user};
+use crate::tools::key_name::KeyName;
 use kmu_hsm::Session;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 use kmu_hsm::names::{Handle, UserId};
-use kmu_hsm::user::PASSWORD_LENGTH;
+use kmu_hsm::user::{PASSWORD_LENGTH, UserType};
 
 /// A word that older versions of the real tool took after a password. It asks for no second factor,
 /// which is the default.
@@ -39,11 +41,16 @@ pub fn ignored_words(command: &Command, words: &[Word]) -> Option<String> {
 }
 
 /// Returns an error message for each invalid argument.
-pub fn invalid_values(command: &Command, words: &[Word], server_count: usize) -> Vec<String> {
+pub fn invalid_values(
+    command: &Command,
+    words: &[Word],
+    server_count: usize,
+    persona: Persona,
+) -> Vec<String> {
     let secrecy = secrets::argument_secrecy(command, words);
     let mut errors = Vec::new();
     for (at, Parameter { name, kind, .. }) in command.values(words) {
-        let Some(rule) = unmet_rule(*kind, &words[at], server_count) else { continue };
+        let Some(rule) = unmet_rule(*kind, &words[at], server_count, persona) else { continue };
         // Don't echo a word that could be a misplaced password.
         let shown_value = if secrecy[at] == Secrecy::Plain { words[at].as_str() } else { "" };
         let subject = format!("{name} {shown_value}");
@@ -68,7 +75,12 @@ pub fn unknown(command: &Command, words: &[Word], session: &mut Session) -> Vec<
             ValueKind::Handle => {
                 let Ok(handle) = word.parse() else { continue };
                 if is_unknown_key(session, Handle(handle)) {
-                    messages.push(format!("{name} {word}: there is no such key"));
+                    // An officer sees every key.
+                    let reason = match session.user() {
+                        Some((UserType::CryptoUser, _)) => UNKNOWN_KEY,
+                        _ => "there is no such key",
+                    };
+                    messages.push(format!("{name} {word}: {reason}"));
                 }
             }
             _ => {}
@@ -78,7 +90,12 @@ pub fn unknown(command: &Command, words: &[Word], session: &mut Session) -> Vec<
 }
 
 /// Describes the valid values of `kind`, unless `word` is one of them.
-fn unmet_rule(kind: ValueKind, word: &Word, server_count: usize) -> Option<String> {
+fn unmet_rule(
+    kind: ValueKind,
+    word: &Word,
+    server_count: usize,
+    persona: Persona,
+) -> Option<String> {
     let is_attribute = |id| id == ALL_ATTRIBUTES || Attribute::from_number(id).is_some();
     let server_range = format!("0 to {}", server_count.saturating_sub(1));
 
@@ -90,6 +107,10 @@ fn unmet_rule(kind: ValueKind, word: &Word, server_count: usize) -> Option<Strin
         ValueKind::UserId | ValueKind::OtherCryptoUser => {
             (word.parse::<UserId>().is_ok(), "a user ID (see listUsers)")
         }
+        ValueKind::Handle if persona == Persona::Kmu => (
+            word.parse::<u64>().is_ok() || KeyName::parse(word).is_some(),
+            "a key handle (see findAllKeys), or a name such as @LABEL or OWNER/private@LABEL",
+        ),
         ValueKind::Handle => (word.parse::<u64>().is_ok(), "a key handle (see findAllKeys)"),
         ValueKind::Attribute => {
             (word.parse().is_ok_and(is_attribute), "an attribute number (see listAttributes)")
@@ -121,7 +142,7 @@ mod tests {
         let invalid_values = |line: &str| {
             let words = split(line).unwrap();
             let Lookup::Command(command) = find(&words[0]) else { panic!("{line}") };
-            invalid_values(command, &words[1..], 3).join("\n")
+            invalid_values(command, &words[1..], 3, Persona::RealTool).join("\n")
         };
         for (line, expected) in [
             (

@@ -2,7 +2,7 @@
 
 use super::command::{Command, Role};
 use super::commands::{Lookup, find, names};
-use super::parameter::ValueKind;
+use super::parameter::{Parameter, ValueKind};
 use super::wording::Wording;
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::input::words::Word;
@@ -39,10 +39,9 @@ fn next_argument(command: &Command, arguments: &[Word], known: &CompletionContex
     words.push("");
 
     match command.walk(&words).pop() {
-        Some(Role::Value(parameter)) => NextWord {
-            expected: expected(parameter.kind, known),
-            hint: Some(parameter.placeholder()),
-        },
+        Some(Role::Value(parameter)) => {
+            NextWord { expected: expected(parameter, known), hint: Some(parameter.placeholder()) }
+        }
         Some(Role::Flag(parameter)) => NextWord {
             expected: Expected::Names(plain(parameter.flag().as_slice())),
             hint: if parameter.is_required() { Some(parameter.syntax()) } else { None },
@@ -51,14 +50,18 @@ fn next_argument(command: &Command, arguments: &[Word], known: &CompletionContex
     }
 }
 
-fn expected(kind: ValueKind, known: &CompletionContext<'_>) -> Expected {
+fn expected(parameter: &Parameter, known: &CompletionContext<'_>) -> Expected {
+    let kind = parameter.kind;
     let CompletionSource { users, other_crypto_users, .. } = known.data;
     Expected::Values(match kind {
         ValueKind::UserType => plain(&["CO", "CU", "PRECO"]),
         ValueKind::UserName => users.iter().map(|(_, name)| Choice::new(name, "")).collect(),
         ValueKind::UserId => user_ids(users),
         ValueKind::OtherCryptoUser => user_ids(other_crypto_users),
-        ValueKind::Handle => known.data.handles(None),
+        ValueKind::Handle => {
+            let names = known.data.key_names(parameter.classes);
+            return Expected::Key { handles: known.data.handles(None), names };
+        }
         ValueKind::Attribute => value_names::attributes(),
         ValueKind::Server => (0..known.servers).map(|number| Choice::new(number, "")).collect(),
         ValueKind::Service => vec![Choice::new(3, "USER_MGMT"), Choice::new(4, "MISC_CO")],
@@ -94,7 +97,9 @@ mod tests {
             data: &data,
         };
         let offered = |line: &str| match next(&words::split(line).unwrap(), &known).expected {
-            Expected::Values(choices) => choices.into_iter().map(|it| it.value).collect(),
+            Expected::Values(choices) | Expected::Key { handles: choices, .. } => {
+                choices.into_iter().map(|it| it.value).collect()
+            }
             Expected::File => vec![String::from("file")],
             other => panic!("{line}: {other:?}"),
         };

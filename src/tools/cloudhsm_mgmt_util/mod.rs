@@ -12,6 +12,7 @@ pub mod commands;
 mod completion;
 pub mod config_file;
 mod context;
+mod key_names;
 pub mod owner_certificate;
 pub mod parameter;
 mod read_file;

@@ -1,5 +1,8 @@
 //! The types that declare a command's arguments, and the parameters that several commands share.
 
+use crate::tools::key_name::{ALL_CLASSES, KeyName};
+use kmu_hsm::key::Class;
+
 /// What an argument stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ValueKind {
@@ -46,6 +49,8 @@ pub struct Parameter {
     label: &'static str,
     pub kind: ValueKind,
     pub form: Form,
+    /// The classes of key that a name such as `@LABEL` can select.
+    pub classes: &'static [Class],
 }
 
 /// The word that stands in for a password to have the command prompt for it.
@@ -75,7 +80,7 @@ impl ValueKind {
 impl Parameter {
     /// Declares a required argument.
     pub const fn new(name: &'static str, kind: ValueKind) -> Self {
-        Self { name, label: name, kind, form: Form::Required }
+        Self { name, label: name, kind, form: Form::Required, classes: &ALL_CLASSES }
     }
 
     /// Sets the text that the usage line shows in place of the name.
@@ -85,6 +90,16 @@ impl Parameter {
 
     pub const fn written(self, form: Form) -> Self {
         Self { form, ..self }
+    }
+
+    pub const fn for_classes(self, classes: &'static [Class]) -> Self {
+        Self { classes, ..self }
+    }
+
+    /// Parses `word` as a key name. Returns `None` if it isn't one, or if this parameter doesn't
+    /// take a key handle.
+    pub fn key_name<'w>(&self, word: &'w str) -> Option<KeyName<'w>> {
+        if self.kind == ValueKind::Handle { KeyName::parse(word) } else { None }
     }
 
     pub fn is_required(&self) -> bool {

@@ -94,6 +94,7 @@ pub fn open(
     })?;
 
     let tool = CloudhsmMgmtUtil::new(servers)
+        .with_persona(presentation.persona)
         .stopping_at_failure(start.shell.strict && presentation.input == Input::Script)
         .with_finder(CommandFinder::new(ToolKind::CloudhsmMgmtUtil, &start.cluster, presentation));
     Ok(OpenTool { tool, opened, login })

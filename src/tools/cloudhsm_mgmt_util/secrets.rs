@@ -58,7 +58,7 @@ pub(super) fn argument_secrecy(command: &Command, words: &[Word]) -> Vec<Secrecy
         let word = &words[at];
         let class = if password_at == Some(at) {
             Secrecy::Secret
-        } else if word.contains(':') || at >= max_words {
+        } else if has_stray_colon(word, role) || at >= max_words {
             // User names can't contain a colon, so the word is probably `user:password`. An extra
             // argument could be a misplaced password.
             Secrecy::Suspect
@@ -68,6 +68,16 @@ pub(super) fn argument_secrecy(command: &Command, words: &[Word]) -> Vec<Secrecy
         secrecy.push(class);
     }
     secrecy
+}
+
+/// Whether `word` has a colon anywhere but in the label of a key name, such as `@env:prod`.
+fn has_stray_colon(word: &str, role: Role) -> bool {
+    if let Role::Value(parameter) = role
+        && let Some(name) = parameter.key_name(word)
+    {
+        return name.owner.is_some_and(|owner| owner.contains(':'));
+    }
+    word.contains(':')
 }
 
 /// Whether `word`, which has `role` among `words`, could be a password in the wrong position.
@@ -107,6 +117,7 @@ mod tests {
             ("changePswd CU alice -hpswd", "changePswd CU alice -hpswd"),
             ("deleteUser CU alice", "deleteUser CU alice"),
             ("help loginHSM", "help loginHSM"),
+            ("shareKey alice/@env:prod 4 1", "shareKey alice/@env:prod 4 1"),
         ] {
             assert_eq!(masked(line, secrecy).unwrap().as_str(), expected);
         }
@@ -147,6 +158,8 @@ mod tests {
             "loginHSM CO admin:secret -hpswd",
             "loginHSM secret admin password",
             "loginHSM -p secret -u",
+            "loginHSM CO @admin:secret",
+            "getKeyInfo admin:sec/@ret",
             "secret",
         ] {
             assert!(masked(line, secrecy).is_none(), "{line}");

@@ -9,6 +9,7 @@ use super::commands::{self, Lookup};
 use super::completion;
 use super::config_file::ServerEntry;
 use super::context::Context;
+use super::key_names;
 use super::parameter::ValueKind;
 use super::secrets;
 use super::servers::Servers;
@@ -22,6 +23,7 @@ use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::warn_of_replay;
 use crate::shell::output::progress::ProgressHook;
 use crate::shell::output::wrap::Window;
+use crate::shell::presentation::Persona;
 use crate::shell::tool::{AfterPrompt, Console, FileArgument, LineOutcome, Tool, comment_hint};
 use crate::tools::approvals;
 use crate::tools::command_finder::{CommandFinder, ToolKind};
@@ -34,13 +36,19 @@ use kmu_hsm::fault::RequestInfo;
 
 pub struct CloudhsmMgmtUtil {
     servers: Servers,
+    /// Key names are accepted only under the name `kmu`.
+    persona: Persona,
     stops_at_failure: bool,
     finder: Option<CommandFinder>,
 }
 
 impl CloudhsmMgmtUtil {
     pub fn new(servers: Servers) -> Self {
-        Self { servers, stops_at_failure: false, finder: None }
+        Self { servers, persona: Persona::Kmu, stops_at_failure: false, finder: None }
+    }
+
+    pub(crate) fn with_persona(self, persona: Persona) -> Self {
+        Self { persona, ..self }
     }
 
     /// Sets whether `--strict` ends the session at the first failure. A question then isn't
@@ -140,13 +148,27 @@ impl CloudhsmMgmtUtil {
         words: &[Word],
         console: &mut dyn Console,
     ) -> LineOutcome {
-        let mut warnings = arguments::invalid_values(command, words, self.servers.count());
-        let outcome = match self.check(command, words) {
+        let mut warnings =
+            arguments::invalid_values(command, words, self.servers.count(), self.persona);
+        let mut words = words.to_vec();
+
+        let mut checked = self.check(command, &words);
+        if checked.is_ok() && self.persona == Persona::Kmu {
+            match key_names::with_handles(command, &words, &self.servers) {
+                Ok(resolved) => words = resolved,
+                Err(reason) => {
+                    warnings.push(reason);
+                    checked = Err(key_names::UNRESOLVED.to_owned());
+                }
+            }
+        }
+
+        let outcome = match checked {
             Ok(()) => {
-                if let Some(warning) = arguments::ignored_words(command, words) {
+                if let Some(warning) = arguments::ignored_words(command, &words) {
                     console.warn(&warning);
                 }
-                self.call_handler(command, words, console)
+                self.call_handler(command, &words, console)
             }
             Err(reason) => {
                 console.note_error(&reason);
@@ -160,7 +182,7 @@ impl CloudhsmMgmtUtil {
 
         // Look up keys and users on the selected server, or on the first one in global mode.
         if let Some(server) = self.servers.list.get_mut(self.servers.selected.unwrap_or(0)) {
-            warnings.extend(arguments::unknown(command, words, &mut server.session));
+            warnings.extend(arguments::unknown(command, &words, &mut server.session));
         }
         for warning in &warnings {
             console.warn(warning);
@@ -335,10 +357,13 @@ impl Tool for CloudhsmMgmtUtil {
     fn completer(&self) -> Completer {
         let wording = self.servers.wording;
         let in_server_mode = self.servers.selected.is_some();
-        let known = match self.servers.list.first() {
+        let mut known = match self.servers.list.first() {
             Some(server) => CompletionSource::new(&server.session),
             None => CompletionSource::default(),
         };
+        if self.persona == Persona::Kmu {
+            known.own_keys = self.servers.list[self.current_server()].session.newest_own_keys();
+        }
         let servers = self.servers.count();
 
         Box::new(move |words| {

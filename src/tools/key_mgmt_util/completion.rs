@@ -6,7 +6,6 @@ use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::input::words::Word;
 use crate::shell::inspect::{Inspection, PREFIX, SYNTAX};
 use crate::tools::completion_source::{CompletionSource, user_ids};
-use crate::tools::key_name::KeyName;
 use kmu_hsm::settings::Vendor;
 
 /// Completes the word that follows `words`. `known` supplies the cluster's keys and users.
@@ -61,7 +60,7 @@ fn flag_values(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> 
         ValueHint::File => Expected::File,
         ValueHint::Handle => Expected::Key {
             handles: known.handles(Some(flag.classes)),
-            names: key_names(flag, known),
+            names: known.key_names(flag.classes),
         },
         ValueHint::Label => {
             Expected::Values(known.keys.iter().map(|(.., label)| Choice::new(label, "")).collect())
@@ -72,19 +71,6 @@ fn flag_values(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> 
             Expected::Values(known.users.iter().map(|(_, name)| Choice::new(name, "")).collect())
         }
     }
-}
-
-/// Returns `@LABEL` and `CLASS@LABEL` completions for the user's keys. Skips unlabeled keys, and
-/// keys of a class that `flag` doesn't accept.
-fn key_names(flag: &Declaration, known: &CompletionSource) -> Vec<Choice> {
-    let mut names = Vec::new();
-    for (_, class, label) in &known.own_keys {
-        if flag.classes.contains(class) && !label.is_empty() {
-            names.push(Choice::new(KeyName { class: None, label }, ""));
-            names.push(Choice::new(KeyName { class: Some(*class), label }, ""));
-        }
-    }
-    names
 }
 
 /// Completes an inspection command such as `$ keys`, given the words after the `$`.

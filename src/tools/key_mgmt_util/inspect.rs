@@ -10,6 +10,7 @@ use crate::shell::Hint;
 use crate::shell::inspect::{self, FileInspection, Found, Inspection};
 use crate::shell::tool::{Console, LineOutcome};
 use crate::tools::error_hints;
+use crate::tools::key_name::{KeyName, plain_label_hint};
 use crate::tools::key_table::{KeyTable, Layout};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Session, Status};
@@ -69,8 +70,13 @@ impl Inspector<'_> {
         }
         self.print_table(command, &table);
 
-        if keys.is_empty() && label.is_some_and(|label| label.starts_with('@')) {
-            self.console.warn("$ keys takes a label without the @");
+        if keys.is_empty()
+            && let Some(label) = label
+        {
+            self.console.note_empty_listing();
+            if KeyName::parse(label).is_some() {
+                self.console.warn(&plain_label_hint(command));
+            }
         }
         LineOutcome::Nothing
     }

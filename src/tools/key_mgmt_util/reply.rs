@@ -6,6 +6,7 @@ use zeroize::Zeroizing;
 
 use crate::shell::Hint;
 use crate::tools::error_hints;
+use crate::tools::existence::UNKNOWN_KEY;
 use crate::tools::key_mgmt_util::language::{Message, UnreadableFile, Usage};
 use kmu_cluster_setup::key_file::Unusable;
 use kmu_hsm::crypto::signature::Verdict;
@@ -391,7 +392,7 @@ fn advice(code: ReturnCode) -> Option<Hint> {
             "findKey -id ID",
         )
         .with_cause("another key has this ID"),
-        ReturnCode::INVALID_HANDLE => "there is no such key; findKey lists the handles".into(),
+        ReturnCode::INVALID_HANDLE => format!("{UNKNOWN_KEY}; findKey lists the handles").into(),
         ReturnCode::UNKNOWN_USER_NAME => {
             "no user of this type has this name; listUsers shows each user's name and type".into()
         }

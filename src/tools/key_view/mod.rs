@@ -40,7 +40,7 @@ struct ShownKey {
 enum Selector<'a> {
     /// A handle. If no key has it, it is searched for like text.
     Number(Handle),
-    /// A label as the tools' commands take it: `@LABEL`, `CLASS@LABEL` or `attr.label=LABEL`.
+    /// A label as the tools' commands take it: a name such as `@LABEL`, or `attr.label=LABEL`.
     Name(KeyName<'a>),
     /// Any other word. If no key has it as its label, it is searched for.
     Text,
@@ -104,7 +104,7 @@ impl Numbering {
 impl<'a> Selector<'a> {
     fn parse(word: &'a str) -> Self {
         let number = match pair(word) {
-            Some(("attr.label", label)) => return Self::Name(KeyName { class: None, label }),
+            Some(("attr.label", label)) => return Self::Name(KeyName::of_label(label)),
             Some(("key-reference", number)) => number,
             _ => word,
         };
@@ -144,9 +144,13 @@ fn show_selected(
             let all = read_keys(session, None)?.into_iter();
             keys.extend(all.filter(|key| key.row.handle == handle && key.row.label != wanted));
         }
-        Selector::Name(KeyName { class, label }) => {
-            let labeled = read_keys(session, Some(label))?.into_iter();
-            keys.extend(labeled.filter(|key| class.is_none() || key.row.class == class));
+        Selector::Name(KeyName { owner, class, label }) => {
+            for key in read_keys(session, Some(label))? {
+                let has_owner = owner.is_none_or(|name| name.eq_ignore_ascii_case(&key.row.owner));
+                if has_owner && (class.is_none() || key.row.class == class) {
+                    keys.push(key);
+                }
+            }
         }
         Selector::Text => {}
     }
@@ -168,10 +172,13 @@ fn show_selected(
         Selector::Number(_) => {
             format!("None of your keys has the {} or label \"{wanted}\".", numbering.title())
         }
-        Selector::Name(KeyName { class: Some(class), label }) => {
+        Selector::Name(KeyName { owner: Some(_), .. }) => {
+            format!("None of your own or shared keys has the name \"{wanted}\".")
+        }
+        Selector::Name(KeyName { class: Some(class), label, .. }) => {
             format!("None of your {class} keys has the label \"{label}\".")
         }
-        Selector::Name(KeyName { class: None, label }) => {
+        Selector::Name(KeyName { class: None, label, .. }) => {
             format!("None of your keys has the label \"{label}\".")
         }
         Selector::Text => format!("None of your keys has a label that contains \"{wanted}\"."),

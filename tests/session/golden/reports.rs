@@ -55,7 +55,7 @@ fn unexpected_failure_shows_its_output_the_hint_and_the_marker() {
 
 
 [31 lines of usage text]
-hint  -k @rot: you have no key with this label; $ keys lists your keys
+hint  -k @rot: you have no key with this label (for another user's key, use OWNER/@LABEL); $ keys lists your keys
 hint  if it should fail, put \"# fails: TEXT\" before it, where TEXT is part of its output
 FAIL  tests/a.kmu: line 3: wrapKey failed
 ";
@@ -77,6 +77,11 @@ fn warning_is_shown_until_the_test_is_blessed() {
     for (lines, warning) in [
         ("genECCKeyPair -i 2 -l a -id -nex", "line 3: -nex is taken as the value of -id"),
         ("# fails: is missing\ndeleteKey -k @rot", "line 4: -k @rot: you have no key"),
+        ("$ keys root\n$ keys rooot", "line 4: $ keys found no key"),
+        ("$ keys 7", "line 3: $ keys found no key"),
+        ("$ keys ''", "line 3: $ keys found no key"),
+        ("$ keys private@root", "line 3: $ keys found no key"),
+        ("findKey -l other\nfindKey -l @root", "line 4: findKey -l takes a plain label"),
     ] {
         let scratch = suite(format!("{ROOT}{lines}\n"));
         assert!(

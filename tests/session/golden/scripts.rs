@@ -248,3 +248,23 @@ fn seed_is_1_unless_the_script_sets_it() {
         assert_eq!(test(&scratch, &[]).0, status);
     }
 }
+
+#[test]
+fn expected_refusal_stays_about_the_named_key() {
+    let script = |setup: &str, name: &str| {
+        suite(format!(
+            "# kmu: --login\n{setup}\n# kmu:\nloginHSM -u CU -s bob -p example_pwd\n\
+             # fails: 0xa8\nsign -f message -k {name} -m 17 -out s\n"
+        ))
+    };
+    let release = "genECCKeyPair -i 2 -l release";
+    for earlier in ["", "genECCKeyPair -i 2 -l nightly\n"] {
+        bless(&script(&format!("{earlier}{release}"), "example_user/@release"));
+
+        let shared = script(&format!("{earlier}{release} -u 5"), "example_user/@release");
+        assert_rejected(&shared, 1, "should fail, but succeeded");
+    }
+    for typo in ["example_user/@relase", "example_usr/@release", "@release"] {
+        assert_rejected(&script(release, typo), 1, "its output doesn't contain \"0xa8\"");
+    }
+}

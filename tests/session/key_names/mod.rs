@@ -1,6 +1,10 @@
 //! Tests for key names, which refer to a key by its label (`@LABEL`) instead of its handle. When
 //! a crypto user is logged in, a command doesn't run unless the name identifies a single key.
 
+mod mgmt_util;
+mod owners;
+mod properties;
+
 use crate::support::rng::{Rng, repetitions};
 use crate::support::{LOGIN, Scratch};
 use kmu::shell::input::words::quoted;
@@ -251,7 +255,7 @@ fn unresolved_key_name_fails_like_an_invalid_handle_and_lists_the_candidates() {
         ),
         ("deleteKey", "@twin", "2 keys match: secret key 8, secret key 9; use a handle"),
         ("getCaviumPrivKey -out f", "@twin", "no private key with this label, only secret key 8"),
-        ("exportPubKey -out f", "@Twin", "another user's public key needs its handle"),
+        ("exportPubKey -out f", "@Twin", "for another user's key, use OWNER/@LABEL"),
         ("deleteKey", "@", "must be a key handle (a decimal number), @LABEL"),
     ] {
         let run = |value| {

@@ -122,7 +122,7 @@ fn commands_after_a_strict_stop_are_not_reported_as_removed() {
     let scratch = recorded(STRICT, SCRIPT);
     let expected = "--- g.txt, line 13: the script differs\n       \
         + Command:  deleteKey -k 99\n\
-        hint  there is no such key; findKey lists the handles\n\
+        hint  there is no such key, or it isn't shared with you; findKey lists the handles\n\
         FAIL  g.txt: line 1 of the script failed (--strict)\n";
     assert_eq!(
         failed(&scratch, STRICT, format!("deleteKey -k 99\n{SCRIPT}")),

@@ -1,10 +1,10 @@
-//! Lists a user's own and shared keys for kmu's extensions, such as referring to a key by label.
-//! This bypasses the emulated HSM, so it triggers no injected fault, writes no audit event and uses
-//! no randomness.
+//! Lists keys for kmu's extensions, such as referring to a key by label. This bypasses the emulated
+//! HSM, so it triggers no injected fault, writes no audit event and uses no randomness.
 
 use crate::session::Session;
 use crate::session::keys::{Persistence, open_row, placement};
-use crate::store::{KeyFilter, KeyIndex, KeySearch};
+use crate::session::login::Login;
+use crate::store::{KeyFilter, KeyIndex, KeyRow, KeySearch};
 use crate::types::{Answer, Key, Outcome, ReturnCode, UserId, UserType};
 
 /// A key that a user owns, or that is shared with the user.
@@ -27,37 +27,74 @@ impl Session {
         Answer::local(self.read_own_keys(label))
     }
 
+    /// Lists the keys that have this `label` and belong to the user named `owner`, oldest first.
+    /// The logged-in user needn't have access to them, so only the unencrypted columns are returned.
+    ///
+    /// Requires a login of any type, and otherwise fails with the same code as a request would.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn keys_labeled(&self, owner: &str, label: &str) -> Answer<Vec<KeyIndex>> {
+        Answer::of(|| {
+            self.verified_login()?;
+
+            let mut keys = Vec::new();
+            for user in self.state().read().users()? {
+                if user.name.eq_ignore_ascii_case(owner) {
+                    let filter =
+                        KeyFilter { label: Some(label.to_owned()), ..KeyFilter::default() };
+                    let search = KeySearch { filter, owner: Some(user.id), ..KeySearch::default() };
+                    keys.extend(self.matching_rows(&search)?.into_iter().map(|(row, _)| row.index));
+                }
+            }
+            Ok(keys)
+        })
+    }
+
     /// Reads the keys that the logged-in crypto user owns or shares, optionally only those with
     /// `label`.
     fn read_own_keys(&self, label: Option<&str>) -> Outcome<Vec<OwnKey>> {
-        let login = self.login_unless_lost()?;
-        let nodes = self.nodes();
-
-        // Discard the rows prefetched for the previous request, which may be stale.
-        self.state().forget();
-        login.check(&self.state().read(), nodes.session_node())?;
+        let login = self.verified_login()?;
         if login.user_type() != UserType::CryptoUser {
             return Err(ReturnCode::INVALID_USER_TYPE.into());
         }
 
         let filter = KeyFilter { label: label.map(str::to_owned), ..owned_or_shared(login.user) };
         let mut keys = Vec::new();
+        for (row, persistence) in self.matching_rows(&KeySearch::from(&filter))? {
+            // A damaged key is still listed, with only its unencrypted columns.
+            let key = open_row(&row, persistence, &login.cluster_key).ok().map(|open| open.key);
+            keys.push(OwnKey { index: row.index, key });
+        }
+        Ok(keys)
+    }
+
+    /// Returns the login, unless the session was lost or the user has been deleted.
+    fn verified_login(&self) -> Outcome<&Login> {
+        let login = self.login_unless_lost()?;
+
+        // Discard the rows prefetched for the previous request, which may be stale.
+        self.state().forget();
+        login.check(&self.state().read(), self.nodes().session_node())?;
+        Ok(login)
+    }
+
+    /// Reads the matching token keys and this session's matching keys, oldest first.
+    fn matching_rows(&self, search: &KeySearch) -> Outcome<Vec<(KeyRow, Persistence)>> {
+        let nodes = self.nodes();
+        let mut rows = Vec::new();
         for persistence in [Persistence::Session, Persistence::Token] {
-            for row in self.store(persistence).read().rows_of_keys(&KeySearch::from(&filter))? {
+            for row in self.store(persistence).read().rows_of_keys(search)? {
                 // A session key doesn't survive the loss of its node, but its row stays in the
                 // store until the next request. Leave such keys out.
                 if !persistence.is_token() && nodes.have_lost(placement(&row.index, persistence)) {
                     continue;
                 }
-
-                // A damaged key is still listed, with only its unencrypted columns.
-                let key = open_row(&row, persistence, &login.cluster_key).ok().map(|open| open.key);
-                keys.push(OwnKey { index: row.index, key });
+                rows.push((row, persistence));
             }
         }
 
-        keys.sort_by_key(|key| (key.index.serial, key.index.handle));
-        Ok(keys)
+        rows.sort_by_key(|(row, _)| (row.index.serial, row.index.handle));
+        Ok(rows)
     }
 }
 

@@ -1,7 +1,9 @@
 //! The `shareKey` command.
 
 use super::prelude::*;
+use kmu_hsm::key::Class;
 
+const KEY: Parameter = HANDLE.for_classes(&[Class::Private, Class::Secret]);
 const RECIPIENT: Parameter = Parameter::new("user id", ValueKind::OtherCryptoUser);
 const SHARES: Parameter =
     Parameter::new("share/unshare", ValueKind::OneOf(&[0, 1], "1 (share) or 0 (unshare)"))
@@ -12,7 +14,7 @@ const INVALID_INPUT: &str = "shareKey failed: HSM Error: Invalid input data/para
 pub static COMMAND: Command = Command {
     operation: Operation::Set,
     questions: &[Question::Confirmation],
-    ..Command::new("shareKey", &[HANDLE, RECIPIENT, SHARES], |context, words| {
+    ..Command::new("shareKey", &[KEY, RECIPIENT, SHARES], |context, words| {
         let Ok(handle) = words[0].parse().map(Handle) else { return context.reject(INVALID_INPUT) };
         let Ok(user) = words[1].parse() else { return context.reject(INVALID_INPUT) };
         let is_shared = match words[2].as_str() {

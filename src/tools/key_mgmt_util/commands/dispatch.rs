@@ -6,14 +6,11 @@ use super::{find, is_built_in_command, is_exit};
 use crate::shell::input::words::{Word, asks_for_help};
 use crate::shell::tool::{Console, LineOutcome};
 use crate::tools::key_mgmt_util::context::{Context, Presenter};
-use crate::tools::key_mgmt_util::language::{Arguments, Command, PartitionQuery, Usage, parse};
+use crate::tools::key_mgmt_util::language::{Command, PartitionQuery, Usage, parse};
 use crate::tools::key_mgmt_util::reply::Reply;
-use crate::tools::key_name::KeyLookup;
+use kmu_hsm::Session;
 use kmu_hsm::fault::{Operation, RequestInfo};
-use kmu_hsm::key::Class;
-use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
-use kmu_hsm::{Session, Status};
 
 /// Runs a tokenized line. An empty line shows the help. `is_extended` enables kmu's own syntax,
 /// which the real tool rejects.
@@ -58,7 +55,10 @@ fn parse_and_run(
     context: &mut Context<'_>,
     is_extended: bool,
 ) -> Result<ReturnCode, Usage> {
-    let arguments = parse_for_session(command, words, context.session, is_extended)?;
+    let session = &*context.session;
+    let session_for_names = is_extended.then_some(session);
+    let arguments =
+        parse(command, words, session.fips_mode(), session.vendor(), session_for_names)?;
     for file in arguments.unreadable_files() {
         context.show(&Reply::UnreadableFile(file.clone()));
     }
@@ -81,30 +81,6 @@ fn parse_and_run(
         }
     }
     Ok(code)
-}
-
-/// Parses `words` by the rules of the session's cluster. `is_extended` allows `@LABEL` in place of
-/// a key handle.
-fn parse_for_session(
-    command: &'static Command,
-    words: &[Word],
-    session: &Session,
-    is_extended: bool,
-) -> Result<Arguments, Usage> {
-    let find_keys = |label: &str| keys_labeled(session, label);
-    let key_lookup: Option<KeyLookup<'_>> = if is_extended { Some(&find_keys) } else { None };
-    parse(command, words, session.fips_mode(), session.vendor(), key_lookup)
-}
-
-/// The handle and class of each of the user's keys that has this label.
-fn keys_labeled(session: &Session, label: &str) -> Result<Vec<(Handle, Class)>, Status> {
-    let mut keys = Vec::new();
-    for key in session.own_keys(Some(label)).into_result()? {
-        if let Some(class) = Class::from_number(key.index.class) {
-            keys.push((Handle(key.index.handle), class));
-        }
-    }
-    Ok(keys)
 }
 
 /// Prints a command's usage errors or help instead of running it.

@@ -1,7 +1,7 @@
 //! Points out the arguments that may have made a command fail.
 
 use super::new_key_flags;
-use crate::tools::existence::{is_unknown_key, is_unknown_user};
+use crate::tools::existence::{UNKNOWN_KEY, is_unknown_key, is_unknown_user};
 use crate::tools::key_mgmt_util::language::Arguments;
 use kmu_hsm::Session;
 use kmu_hsm::names::{Handle, UserId};
@@ -27,7 +27,7 @@ pub(super) fn failure_hints(
     if session.user().is_some_and(|(kind, _)| kind == UserType::CryptoUser) {
         for (flag, key) in arguments.all::<Handle>() {
             if is_unknown_key(session, *key) {
-                hints.push(format!("{flag} {key}: there is no such key"));
+                hints.push(format!("{flag} {key}: {UNKNOWN_KEY}"));
             }
         }
     }

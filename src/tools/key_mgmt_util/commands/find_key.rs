@@ -4,7 +4,9 @@ use std::path::Path;
 
 use super::new_key_flags::{self, KEY_TYPES};
 use super::prelude::*;
+use crate::shell::presentation::Persona;
 use crate::tools::key_mgmt_util::language::{UnreadableFile, ValueHint};
+use crate::tools::key_name::{KeyName, plain_label_hint};
 use kmu_cluster_setup::text::utf8;
 use kmu_cluster_setup::typography;
 use kmu_hsm::FindKey;
@@ -115,7 +117,14 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         modulus,
         check_value: arguments.get(&CHECK_VALUE).map(|value| pad_check_value(&value)),
     });
-    context.end(&Reply::KeysFound(answer))
+    let found_nothing = answer.value.as_ref().is_some_and(Vec::is_empty);
+    let code = context.end(&Reply::KeysFound(answer))?;
+
+    let is_name = arguments.get(&LABEL).is_some_and(|label| KeyName::parse(&label).is_some());
+    if found_nothing && is_name && context.console.presentation().persona == Persona::Kmu {
+        context.console.warn(&plain_label_hint("findKey -l"));
+    }
+    Ok(code)
 }
 
 /// Returns the ID to search for, from either `-id` or `-idx`.

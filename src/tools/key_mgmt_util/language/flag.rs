@@ -197,8 +197,8 @@ impl Declaration {
         }
     }
 
-    /// Parses `word` as `@LABEL` or `CLASS@LABEL`. Returns `None` if it's neither, or if this flag
-    /// doesn't take a key handle.
+    /// Parses `word` as a key name. Returns `None` if it isn't one, or if this flag doesn't take a
+    /// key handle.
     pub fn key_name<'w>(&self, word: &'w str) -> Option<KeyName<'w>> {
         if self.hint != ValueHint::Handle {
             return None;

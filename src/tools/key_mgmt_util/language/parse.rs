@@ -9,25 +9,23 @@ use super::read;
 use super::value::ValueHint;
 use crate::shell::completion::suggest;
 use crate::shell::input::words::{Word, asks_for_help, quoted};
-use crate::tools::key_name::KeyLookup;
+use crate::tools::key_name::{NO_KEY, Unresolved};
 use kmu_cluster_setup::typography::is_dash;
+use kmu_hsm::Session;
 use kmu_hsm::names::Handle;
 use kmu_hsm::settings::Vendor;
-
-/// A placeholder handle that never refers to a key.
-const NO_KEY: Handle = Handle(0);
 
 /// Parses a command's arguments. Returns a [`Usage`] with the errors or help to print if the
 /// command shouldn't run.
 ///
-/// `keys` looks up the key for a `@LABEL` value. If it's `None`, such values are invalid, as in the
-/// real `key_mgmt_util`.
+/// Key names such as `@LABEL` are looked up in `session`. If it's `None`, they are invalid, as in
+/// the real `key_mgmt_util`.
 pub fn parse(
     command: &'static Command,
     words: &[Word],
     fips_mode: bool,
     vendor: Vendor,
-    keys: Option<KeyLookup<'_>>,
+    session: Option<&Session>,
 ) -> Result<Arguments, Usage> {
     match command.words {
         Words::Ignored => return Ok(Arguments::default()),
@@ -36,7 +34,7 @@ pub fn parse(
         Words::Flags | Words::FlagsUntilHelp => {}
     }
 
-    let mut parser = Parser { keys, ..Parser::default() };
+    let mut parser = Parser { session, ..Parser::default() };
     parser.arguments.fips_mode = fips_mode;
     parser.arguments.vendor = vendor;
     let unparsed_words = parser.read(command, words, vendor);
@@ -68,8 +66,9 @@ fn reject_any_arguments(command: &Command, words: &[Word]) -> Usage {
 }
 
 #[derive(Default)]
-struct Parser<'k> {
-    keys: Option<KeyLookup<'k>>,
+struct Parser<'s> {
+    /// Where to look up key names, if they are allowed.
+    session: Option<&'s Session>,
     arguments: Arguments,
     usage: Usage,
     help_requested: bool,
@@ -234,30 +233,33 @@ impl Parser<'_> {
         }
     }
 
-    /// Resolves `@LABEL` to a handle. Returns `None` if `word` isn't such a reference, or if that
-    /// syntax is disabled (`self.keys` is `None`).
+    /// Resolves a key name to a handle. Returns `None` if `word` isn't a name, or if names aren't
+    /// allowed.
     fn resolve_label(&mut self, flag: &Declaration, word: &str) -> Result<Option<Handle>, String> {
-        let Some(find_keys) = self.keys else { return Ok(None) };
+        let Some(session) = self.session else { return Ok(None) };
         let Some(name) = flag.key_name(word) else { return Ok(None) };
 
         let explain = |reason| format!("{} {}: {reason}", flag.name, quoted(word));
-        let handle = match find_keys(name.label) {
-            Ok(keys) => name.select(flag.classes, &keys).map_err(explain)?,
-            // The keys can't be searched, e.g. because nobody is logged in. Run the command with a
-            // dummy handle, so that it fails the same way as with a numeric handle.
-            Err(status) => {
+        match name.resolve(session, flag.classes) {
+            Ok(handle) => Ok(Some(handle)),
+            Err(Unresolved::NotFound(reason)) if name.owner.is_none() => {
+                Err(explain(format!("{reason}; $ keys lists your keys")))
+            }
+            Err(Unresolved::NotFound(reason) | Unresolved::Ambiguous(reason)) => {
+                Err(explain(reason))
+            }
+            Err(Unresolved::LookupFailed(status)) => {
                 if let Some(detail) = status.detail {
                     self.arguments.hints.push(explain(detail));
                 }
-                NO_KEY
+                Ok(Some(NO_KEY))
             }
-        };
-        Ok(Some(handle))
+        }
     }
 
     /// Explains why `word` is invalid, and mentions `@LABEL` where that is accepted.
     fn explain_rejection(&self, flag: &Declaration, word: &str, vendor: Vendor) -> String {
-        let accepts_label = flag.hint == ValueHint::Handle && self.keys.is_some();
+        let accepts_label = flag.hint == ValueHint::Handle && self.session.is_some();
         if !accepts_label {
             return flag.explain_rejection(word, vendor);
         }

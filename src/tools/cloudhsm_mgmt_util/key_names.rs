@@ -1,0 +1,58 @@
+//! Replaces key names such as `@LABEL` with handles, before a command runs.
+
+use super::command::Command;
+use super::parameter::Parameter;
+use super::servers::Servers;
+use crate::shell::input::words::{Word, quoted};
+use crate::tools::key_name::{KeyName, NO_KEY, Unresolved};
+use kmu_hsm::key::Class;
+use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::ReturnCode;
+
+/// The error for a name that doesn't select a key. It must not resemble a refusal by the HSM, or a
+/// mistyped name would satisfy a test's `# fails:` line.
+pub const UNRESOLVED: &str = "The name doesn't match exactly one key";
+
+/// Returns the arguments of `command` with a handle in place of each name, or explains why a name
+/// doesn't select a key.
+pub fn with_handles(
+    command: &Command,
+    words: &[Word],
+    servers: &Servers,
+) -> Result<Vec<Word>, String> {
+    let mut resolved = words.to_vec();
+    for (at, parameter) in command.values(words) {
+        let Some(name) = parameter.key_name(&words[at]) else { continue };
+        let Parameter { name: subject, classes, .. } = parameter;
+
+        let handle = resolve(name, classes, servers)
+            .map_err(|reason| format!("{subject} {}: {reason}", quoted(&words[at])))?;
+        resolved[at] = Word::new(handle.to_string());
+    }
+    Ok(resolved)
+}
+
+/// Looks up `name` with the login of the first server that has one, among those that get the
+/// command. They all get the same handle, even if the command changes the key's label.
+fn resolve(name: KeyName<'_>, classes: &[Class], servers: &Servers) -> Result<Handle, String> {
+    for number in servers.numbers() {
+        let status = match name.resolve(&servers.list[number].session, classes) {
+            Ok(handle) => return Ok(handle),
+            Err(Unresolved::NotFound(reason) | Unresolved::Ambiguous(reason)) => {
+                return Err(reason);
+            }
+            Err(Unresolved::LookupFailed(status)) => status,
+        };
+
+        match status.code {
+            ReturnCode::NOT_LOGGED_IN => {}
+            ReturnCode::INVALID_USER_TYPE => {
+                return Err(String::from(
+                    "only crypto users own keys, so name the key's owner, as in OWNER/@LABEL",
+                ));
+            }
+            _ => return Err(format!("the keys can't be read: {status}")),
+        }
+    }
+    Ok(NO_KEY)
+}
