@@ -236,6 +236,7 @@ impl From<Error> for Failure {
 fn explain(reason: Reason) -> Option<String> {
     Some(match reason {
         Reason::UnwrappedPem => sentence(&reason.to_string()),
+        Reason::UnalignedKey => format!("{reason}. For zero padding, use key wrap aes-zero-pad."),
         Reason::AccountLocked(user) => format!(
             "The account of {user} is locked after too many wrong passwords. An admin unlocks it \
              with user change-password."

@@ -119,3 +119,36 @@ fn private_key_wrapped_by_openssl_can_be_unwrapped() {
     let own = openssl(&scratch.path(""), &["rsa", "-in", "key.pem", "-noout", "-modulus"]);
     assert_eq!(own.trim(), modulus.replace("0X", "Modulus="));
 }
+
+#[test]
+fn key_wrap_without_padding_takes_only_whole_blocks() {
+    let cluster = Cluster::new();
+    cluster.aes_key("aes", "wrap=true unwrap=true");
+    let pair =
+        "key generate-asymmetric-pair ec --curve secp256r1 --public-label p --private-label ec";
+    cluster.succeed(OWNER, pair);
+    cluster
+        .succeed(OWNER, "key generate-symmetric generic-secret --label odd --key-length-bytes 20");
+    let wrap = |mechanism: &str, label: &str| {
+        format!(
+            "key wrap {mechanism} --payload-filter attr.label={label} --wrapping-filter attr.label=aes"
+        )
+    };
+
+    let message = cluster.fail(Some(OWNER), &wrap("aes-no-pad", "ec"));
+    assert!(
+        message.contains("multiple of 8 bytes") && message.contains("aes-zero-pad"),
+        "{message}"
+    );
+
+    let secret = wrap("aes-no-pad", "odd");
+    assert_eq!(
+        cluster.fail(Some(OWNER), &secret),
+        "The mechanism cannot wrap a key of this length."
+    );
+    assert!(cluster.run(Some(OWNER), &secret).stderr().contains("aes-zero-pad"));
+
+    for label in ["ec", "odd"] {
+        cluster.succeed(OWNER, &wrap("aes-zero-pad", label));
+    }
+}

@@ -119,6 +119,10 @@ reasons! {
     /// A mechanism without padding unwrapped a PEM file instead of a DER key.
     #[doc(hidden)]
     UnwrappedPem => UNWRAP_FAILED, "the unwrapped data is a PEM file, but it must be PKCS#8 DER";
+    /// AES key wrap without padding was given a key that doesn't fill whole blocks.
+    #[doc(hidden)]
+    UnalignedKey => ARGUMENTS_BAD,
+        "AES key wrap without padding needs a key whose length is a multiple of 8 bytes";
 }
 
 impl std::error::Error for Reason {}

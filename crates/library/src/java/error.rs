@@ -119,6 +119,9 @@ impl From<Status> for Error {
         let reason = match provider_message {
             Some(message) => message.to_owned(),
             None if kind == ErrorKind::Locked => format!("{status}; run kmu cluster unlock NAME"),
+            None if status.reason() == Some(Reason::UnalignedKey) => {
+                format!("{status}; for zero padding, use AESWrap/ECB/ZeroPadding")
+            }
             None => kmu_client::explain(&status),
         };
         // `explain` also replaces the HSM's message if it has a hint about FIPS mode.

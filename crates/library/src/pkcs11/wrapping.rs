@@ -145,6 +145,11 @@ fn wrap_error(status: Status, mechanism: Wrapping) -> Error {
         Some(Reason::OtherAttributes(_)) => CKR_KEY_HANDLE_INVALID,
         _ if status.code == ReturnCode::NOT_EXTRACTABLE => CKR_KEY_UNEXTRACTABLE,
         Some(Reason::PublicKey(_)) => CKR_KEY_NOT_WRAPPABLE,
+        Some(reason @ Reason::UnalignedKey) => {
+            let advice = "for zero padding on AWS, use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD";
+            let reason = format!("{reason}; {advice}").into();
+            return Error { code: CKR_KEY_SIZE_RANGE, reason, ..Error::from(status) };
+        }
         _ => return Error::from(status).for_invalid_value(invalid_value_code(mechanism)),
     };
     Error { code, ..Error::from(status) }

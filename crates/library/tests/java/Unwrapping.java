@@ -14,6 +14,7 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.Security;
 import java.security.spec.AlgorithmParameterSpec;
+import java.security.spec.ECGenParameterSpec;
 import java.security.spec.MGF1ParameterSpec;
 import java.util.Arrays;
 import javax.crypto.Cipher;
@@ -70,6 +71,7 @@ public class Unwrapping extends Checks {
         assertThrows(InvalidKeyException.class, "can't unwrap ML-DSA keys",
                 () -> cipher.unwrap(BYTES, "ML-DSA", Cipher.PRIVATE_KEY));
         useDefaultIv(inside, own);
+        wrapPrivateKey(inside);
         System.out.println("done");
     }
 
@@ -92,6 +94,22 @@ public class Unwrapping extends Checks {
         Cipher zeros = Cipher.getInstance("AESWrap/ECB/ZeroPadding", "CloudHSM");
         assertThrows(InvalidAlgorithmParameterException.class,
                 () -> zeros.init(Cipher.WRAP_MODE, key, iv));
+    }
+
+    /** A P-256 private key has 138 bytes, so it needs padding. */
+    private static void wrapPrivateKey(Key wrappingKey) throws Exception {
+        KeyPairGenerator pairs = KeyPairGenerator.getInstance("EC", "CloudHSM");
+        pairs.initialize(new ECGenParameterSpec("secp256r1"));
+        Key key = pairs.generateKeyPair().getPrivate();
+
+        Cipher unpadded = Cipher.getInstance("AESWrap/ECB/NoPadding", "CloudHSM");
+        unpadded.init(Cipher.WRAP_MODE, wrappingKey);
+        assertThrows(
+                InvalidKeyException.class, "AESWrap/ECB/ZeroPadding", () -> unpadded.wrap(key));
+
+        Cipher padded = Cipher.getInstance("AESWrap/ECB/ZeroPadding", "CloudHSM");
+        padded.init(Cipher.WRAP_MODE, wrappingKey);
+        require(padded.wrap(key).length == 152, "the length of a padded key");
     }
 
     private static KeyAttributesMap named(String label) throws Exception {

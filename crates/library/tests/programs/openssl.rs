@@ -305,9 +305,13 @@ fn wrap_keys() {
         back(mechanism, private, &wrapped);
     }
 
-    // Wrap a private key with each of CloudHSM's AES key wrap mechanisms (`NO_PAD`, `PKCS5_PAD` and
-    // `ZERO_PAD`). OpenSSL must be able to unwrap and parse it, whatever padding was added.
-    for number in [0x8000_2109, 0x8000_210a, 0x8000_216f] {
+    // `NO_PAD` refuses the private key, whose length isn't a multiple of 8 bytes.
+    let no_pad = mechanism(0x8000_2109, &mut nothing);
+    assert_eq!(library.wrap(session, no_pad, wrapping, private), Err(CKR_KEY_SIZE_RANGE));
+
+    // Wrap it with `PKCS5_PAD` and `ZERO_PAD`. OpenSSL must be able to unwrap and parse it, whatever
+    // padding was added.
+    for number in [0x8000_210a, 0x8000_216f] {
         let mechanism = mechanism(number, &mut nothing);
         let wrapped = library.wrap(session, mechanism, wrapping, private).unwrap();
         let words = match number {

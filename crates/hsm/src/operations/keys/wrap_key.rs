@@ -91,9 +91,10 @@ impl Admitted<'_> {
             }
             plaintext.extend_from_slice(&exported.material);
 
-            if hsm.needs_zero_padding(&exported.key, method.mechanism) {
-                let padded_length = plaintext.len().next_multiple_of(BLOCK_LENGTH);
-                plaintext.resize(padded_length, 0);
+            if method.mechanism == Mechanism::NistAesWrapNoPad
+                && !plaintext.len().is_multiple_of(BLOCK_LENGTH)
+            {
+                return Err(Reason::UnalignedKey.into());
             }
 
             let wrapped = wrap::wrap(
@@ -106,14 +107,6 @@ impl Admitted<'_> {
             let length = wrapped.len();
             Ok(WrappedKey { file: [header, wrapped].concat(), length, drawn_vector: generated_iv })
         })
-    }
-
-    /// Whether to pad `key` with zeros, because `mechanism` needs whole blocks and adds no padding.
-    /// The zeros are harmless after a private key, because DER encodes its own length.
-    fn needs_zero_padding(&self, key: &Key, mechanism: Mechanism) -> bool {
-        mechanism == Mechanism::NistAesWrapNoPad
-            && key.class == Class::Private
-            && self.session.client() == ClientSdk::Five
     }
 
     /// Wraps one of the user's keys with a cipher such as AES-GCM, and returns just the ciphertext.

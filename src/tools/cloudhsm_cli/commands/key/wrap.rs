@@ -7,8 +7,8 @@ use crate::tools::cloudhsm_cli::attributes::hexadecimal;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::wrap::Mechanism;
-use kmu_hsm::names::Handle;
-use kmu_hsm::{WrapKey, WrapMechanism};
+use kmu_hsm::key::{Class, Key};
+use kmu_hsm::{Reason, WrapKey, WrapMechanism};
 
 #[derive(Subcommand)]
 pub enum Wrap {
@@ -126,12 +126,23 @@ impl WrapArgs {
         context.approve(self.wrapping_approval.as_deref())?;
         context.approve(self.payload_approval.as_deref())?;
 
-        let request = WrapKey { key: payload_key, wrapping_key, how, header: false };
-        let wrapped = context.begin(Operation::Use).wrap_key(&request).into_result()?;
+        let request = WrapKey { key: payload_key.handle, wrapping_key, how, header: false };
+        let answer = context.begin(Operation::Use).wrap_key(&request);
+        if answer.status.reason() == Some(Reason::UnalignedKey)
+            && payload_key.class == Class::Secret
+        {
+            // Programs may compare this response, so the explanation goes to standard error.
+            let advice = Failure::from(answer.status).reason();
+            return Err(Failure::with_advice(
+                "The mechanism cannot wrap a key of this length.",
+                advice,
+            ));
+        }
+        let wrapped = answer.into_result()?;
 
         let wrapped_key_data = self.save_or_encode(context, &wrapped.file)?;
 
-        let payload_key_reference = reference(payload_key);
+        let payload_key_reference = reference(payload_key.handle);
         let wrapping_key_reference = reference(wrapping_key);
         if matches!(request.how.mechanism, Mechanism::RsaAes | Mechanism::RsaOaep) {
             return success(OaepWrapResponse {
@@ -161,11 +172,11 @@ impl WrapArgs {
         Ok(None)
     }
 
-    fn select_payload(&self, context: &mut Context<'_>) -> Result<Handle, Failure> {
+    fn select_payload(&self, context: &mut Context<'_>) -> Result<Key, Failure> {
         let key = context.select(&self.payload_filter)?;
         if key.parameter_set().is_some() {
             return Err(Failure::new("An ML-DSA key can't be wrapped."));
         }
-        Ok(key.handle)
+        Ok(key)
     }
 }
