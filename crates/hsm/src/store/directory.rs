@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rusqlite::{Connection, OpenFlags};
+use rustix::fs::{StatVfs, statvfs};
+use rustix::io::Errno;
 
 use super::{Contents, Endpoint, Error, Store, permissions, sqlite};
 
@@ -55,7 +57,7 @@ impl Store {
             // Another process may have deleted or replaced the database while we waited for the
             // lock. If so, start over.
             if permissions::identity(file.metadata()) == identity_before {
-                return store;
+                return store.map_err(|error| with_full_disk_as_cause(error, directory));
             }
         }
     }
@@ -90,7 +92,8 @@ impl Store {
     ///
     /// # Errors
     /// [`Error::NotAFile`] or [`Error::NotAState`] if the directory doesn't hold a cluster,
-    /// [`Error::Directory`] if it isn't writable, and [`Error::Locked`] if it stays locked.
+    /// [`Error::Directory`] if it isn't writable or its disk is full, and [`Error::Locked`] if it
+    /// stays locked.
     pub fn examine(directory: &Path) -> Result<Contents, Error> {
         let file = directory.join(FILE_NAME);
         // Deleting a symlink would leave the database behind.
@@ -102,8 +105,8 @@ impl Store {
             return Err(Error::Directory { path: file, cause });
         }
 
-        count(&file).map_err(|error| match error {
-            Error::Locked => error,
+        count(&file).map_err(|error| match with_full_disk_as_cause(error, directory) {
+            error @ (Error::Locked | Error::Directory { .. }) => error,
             // Assume that any other error means that the file isn't a kmu database. SQLite has no
             // single error code for that.
             _ => Error::NotAState(directory.to_owned()),
@@ -136,6 +139,19 @@ fn create_and_check(directory: &Path, file: &Path) -> Result<(), Error> {
     permissions::make(directory, file)
         .map_err(|cause| Error::Directory { path: directory.to_owned(), cause })?;
     permissions::check(directory, file)
+}
+
+/// Replaces a database error if the disk of `directory` is full. SQLite needs space even to read,
+/// and reports the lack of it as an I/O error, which sounds like damage.
+fn with_full_disk_as_cause(error: Error, directory: &Path) -> Error {
+    /// The free space in bytes that is enough to open or create a database.
+    const ENOUGH: u64 = 256 << 10;
+
+    let is_full = |disk: StatVfs| disk.f_bavail.saturating_mul(disk.f_frsize) < ENOUGH;
+    if matches!(error, Error::Database(_)) && statvfs(directory).is_ok_and(is_full) {
+        return Error::Directory { path: directory.to_owned(), cause: Errno::NOSPC.into() };
+    }
+    error
 }
 
 /// Counts a database's users and keys without writing to it. Fails if it isn't a kmu database.

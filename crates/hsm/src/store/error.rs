@@ -4,13 +4,14 @@ use std::path::{Path, PathBuf};
 
 use crate::types::{Reason, Refusal, ReturnCode};
 
-/// A hint to append to permission errors, such as those that a web server's worker process gets.
+/// A hint to append to an I/O error, such as the one that a web server's worker process gets.
 fn advice(cause: &std::io::Error) -> &'static str {
     match cause.kind() {
         std::io::ErrorKind::PermissionDenied => {
             "; it must belong to the user of this process (chown -R), in a directory that they can \
              enter"
         }
+        std::io::ErrorKind::StorageFull => "; free up space on its disk",
         _ => "",
     }
 }
