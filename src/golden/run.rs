@@ -267,16 +267,18 @@ impl Test<'_> {
         }
 
         let finished = self.record(runner, input, line.number)?;
-        if let Some(difference) = runner.shell.current_line().difference
-            && let Some(known) = differences::find(key_mgmt_util::NAME, difference)
-        {
+        for &difference in &runner.shell.current_line().differences {
+            let Some(known) = differences::find(key_mgmt_util::NAME, difference) else { continue };
             let message = Diagnostic::at(line.number, known.text);
             match difference {
                 Difference::EndlessWait => {
                     let hint = String::from("-timeout takes a number of seconds; 0 means no limit");
                     return Err(Stop::failure(message, vec![hint]));
                 }
-                Difference::Curve | Difference::VerificationCurve => {
+                Difference::Curve
+                | Difference::VerificationCurve
+                | Difference::LargeMessage
+                | Difference::CustomIv => {
                     self.transcript.warnings.push(message);
                 }
                 // A test may rely on kmu's other differences.

@@ -28,7 +28,7 @@ pub struct CurrentLine {
     /// Whether the line is `$ keys LABEL`, and found no key.
     pub(crate) has_empty_listing: bool,
     /// How the real tool would have run the command differently.
-    pub(crate) difference: Option<Difference>,
+    pub(crate) differences: Vec<Difference>,
     /// Collected only if warnings aren't printed, as in a replay.
     pub explanation: RefCell<Explanation>,
 }

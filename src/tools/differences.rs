@@ -22,7 +22,7 @@ pub struct KnownDifference {
     pub text: &'static str,
 }
 
-pub const DIFFERENCES: [KnownDifference; 13] = [
+pub const DIFFERENCES: [KnownDifference; 15] = [
     KnownDifference {
         difference: Difference::Quotes,
         tool: Some(key_mgmt_util::NAME),
@@ -63,6 +63,20 @@ pub const DIFFERENCES: [KnownDifference; 13] = [
         severity: Severity::Warning,
         text: "the real key_mgmt_util verifies only on prime256v1, secp384r1 and secp256k1; use \
                one of these curves",
+    },
+    KnownDifference {
+        difference: Difference::LargeMessage,
+        tool: Some(key_mgmt_util::NAME),
+        severity: Severity::Warning,
+        text: "the real key_mgmt_util can't sign or verify a file over 64 KB; hash the file \
+               yourself, and pass the digest to cloudhsm-cli with --data-type digest",
+    },
+    KnownDifference {
+        difference: Difference::CustomIv,
+        tool: Some(key_mgmt_util::NAME),
+        severity: Severity::Warning,
+        text: "the real key_mgmt_util allows only the default IV with -m 4 and -m 5, and no IV \
+               with -m 6; wrap and unwrap the key without one",
     },
     KnownDifference {
         difference: Difference::EndlessWait,

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use super::base64;
 use crate::shell::Hint;
 use kmu_cluster_setup::key_file::Unusable;
 use kmu_cluster_setup::suggestion;
@@ -43,6 +44,9 @@ pub fn explanation(status: &Status) -> Option<Hint> {
             format!("{reason}; collect the missing signatures of the token, then run approveToken")
                 .into()
         }
+        Some(reason @ Reason::UnalignedKey) => {
+            format!("{reason}; for zero padding, use -m 6").into()
+        }
         Some(reason @ Reason::FipsMode(_)) => fips_mode(&reason.to_string()),
         _ => match &status.detail {
             Some(detail) => detail.into(),
@@ -72,6 +76,15 @@ pub fn unusable_key(file: &Path, unusable: &Unusable) -> Hint {
     };
     hint.with_cause(format!("{file}: {}", unusable.bare_cause()))
         .with_stable_text(format!("{file}: {}", unusable.json_message()))
+}
+
+/// Explains a failure to unwrap the contents of a `file` that is base64 text, which no wrapping key
+/// could open.
+pub fn base64_wrapped_key(status: &Status, file: &[u8]) -> Option<&'static str> {
+    if status.code != ReturnCode::UNWRAP_FAILED || !base64::is_encoded(file) {
+        return None;
+    }
+    Some("the file is base64 text, but a wrapped key must be binary; decode it with base64 -d")
 }
 
 /// Formats the return code's message, followed by any explanation in parentheses.

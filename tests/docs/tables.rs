@@ -19,6 +19,11 @@ fn rows() -> Vec<Vec<&'static str>> {
 fn compatibility_table_lists_only_real_commands_and_each_once() {
     let mut unlisted: Vec<_> = COMMANDS.iter().map(|command| command.name()).collect();
     unlisted.extend(["help", "exit"]);
+    for command in kmu::tools::cloudhsm_mgmt_util::commands::COMMANDS {
+        if !unlisted.contains(&command.name) {
+            unlisted.push(command.name);
+        }
+    }
     assert!(rows().len() > 10);
     for row in rows() {
         assert!(row.len() == 3 && !row[1..].concat().is_empty(), "{row:?}: what differs?");

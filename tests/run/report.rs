@@ -344,6 +344,24 @@ fn endless_wait_and_verifying_on_a_missing_curve_are_warnings() {
 }
 
 #[test]
+fn large_file_and_custom_iv_are_warnings() {
+    let sign = |length| {
+        format!("head -c {length} /dev/zero > large; must sign -f large -k 7 -m 17 -out s")
+    };
+    let wrap = |iv| format!("must wrapKey -k 8 -w 8 -m 5 -noheader -i {iv} -out w");
+    for (body, text, is_expected) in [
+        (sign(65_537), "over 64 KB", true),
+        (sign(65_536), "over 64 KB", false),
+        (wrap("0102030405060708"), "only the default IV", true),
+        (wrap("a6a6a6a6a6a6a6a6"), "only the default IV", false),
+    ] {
+        let report = report(&scratch_with(&body), &["--profile", "aws-3"]);
+        assert!(results(&report)[0].ends_with(": ok"), "{report}");
+        assert_eq!(report["warnings"].to_string().contains(text), is_expected, "{body}: {report}");
+    }
+}
+
+#[test]
 fn killed_command_is_a_warning_and_only_overlapping_calls_count_as_parallel() {
     // The injected fault makes the command wait for an answer.
     let start = "mkfifo input; cloudhsm_mgmt_util < input > output & exec 3> input

@@ -525,7 +525,7 @@ impl Console for ShellConsole {
     }
 
     fn note_difference(&mut self, difference: Difference) {
-        self.line.difference = Some(difference);
+        self.line.differences.push(difference);
     }
 }
 

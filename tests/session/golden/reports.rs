@@ -115,6 +115,74 @@ fn only_a_curve_that_the_real_tool_refuses_gets_a_warning() {
     }
 }
 
+/// The warnings that blessing the suite prints, without the part before their line numbers.
+fn warnings_of(scratch: &Scratch) -> Vec<String> {
+    let finished = scratch.run(&["test", "--bless"], "");
+    finished.succeeded();
+    finished.stderr().lines().map(|line| line.replace("kmu: tests/a.kmu, ", "")).collect()
+}
+
+#[test]
+fn file_over_64_kb_gets_a_warning_on_aws() {
+    const SIZE: &str = "the real key_mgmt_util can't sign or verify a file over 64 KB";
+
+    for (profile, curve, length, lines, total) in [
+        ("aws-classic", 2, 65_536, &[][..], 0),
+        ("aws-classic", 2, 65_537, &[3, 4], 2),
+        ("aws-3", 15, 65_537, &[3, 4], 4),
+        ("azure", 2, 65_537, &[], 0),
+    ] {
+        let scratch = suite(format!(
+            "# kmu: --login --profile {profile}\ngenECCKeyPair -i {curve} -l a\n\
+             sign -f large -k @a -m 17 -out s\nverify -f large -s s -k @a -m 17\n"
+        ));
+        scratch.write("tests/large", vec![0; length]);
+
+        let warnings = warnings_of(&scratch);
+        assert_eq!(warnings.len(), total, "{warnings:?}");
+        for line in lines {
+            let start = format!("line {line}: {SIZE}");
+            assert!(warnings.iter().any(|warning| warning.starts_with(&start)), "{warnings:?}");
+        }
+    }
+}
+
+#[test]
+fn iv_that_aws_refuses_gets_a_warning_in_the_aws_3_profile() {
+    const DEFAULT: &str = "-i A6A6A6A6A6A6A6A6";
+    const CUSTOM: &str = "-i 0102030405060708";
+    // Azure wraps only with a trusted key.
+    const TRUST: &str = "# kmu: cloudhsm_mgmt_util\nloginHSM CO admin admin_pwd\n\
+                         setAttribute example_user/@a 134 1\ny\n# kmu: --login\n";
+
+    for profile in ["aws-3", "aws-classic", "azure"] {
+        for (mechanism, iv, is_refused) in [
+            (4, "", false),
+            (4, DEFAULT, false),
+            (4, CUSTOM, true),
+            (5, DEFAULT, false),
+            (5, CUSTOM, true),
+            (6, "", false),
+            (6, DEFAULT, true),
+        ] {
+            let scratch = suite(format!(
+                "# kmu: --login --profile {profile}\ngenSymKey -t 31 -s 32 -l a\n{TRUST}\
+                 wrapKey -k @a -w @a -m {mechanism} {iv} -noheader -out w\n\
+                 unWrapKey -f w -w @a -m {mechanism} {iv} -noheader -l b -kc 4 -kt 31\n"
+            ));
+            let mut expected = Vec::new();
+            if is_refused && profile == "aws-3" {
+                expected = vec!["line 8", "line 9"];
+            }
+
+            let warnings = warnings_of(&scratch);
+            let lines: Vec<_> = warnings.iter().filter_map(|it| it.split(':').next()).collect();
+            assert_eq!(lines, expected, "{profile} {mechanism} {iv}");
+            assert!(warnings.iter().all(|warning| warning.contains("only the default IV")));
+        }
+    }
+}
+
 #[test]
 fn missing_golden_file_gets_one_line_and_one_annotation() {
     let scratch = suite(format!("{ROOT}genECCKeyPair -i 2 -l a -id -nex\n"));

@@ -193,6 +193,10 @@ pub enum Difference {
     Encoding,
     /// An ECDSA signature was written without padding.
     UnpaddedSignature,
+    /// A file was signed or verified that is too large for the real tool.
+    LargeMessage,
+    /// A key was wrapped or unwrapped with an IV that the real tool doesn't allow.
+    CustomIv,
 }
 
 /// Whether this process uses the cluster of a run.

@@ -5,6 +5,7 @@ use base64ct::{Base64, Encoding};
 
 use super::prelude::*;
 use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::curve;
 use kmu_hsm::crypto::signed_hash::HashScheme;
 use kmu_hsm::key::{Class, Key, KeyType};
 use kmu_hsm::{MessageScheme, SignatureScheme};
@@ -76,7 +77,11 @@ impl SignatureRequest {
         let is_valid =
             request.verify_with(key.handle, self.scheme, &self.data, &signature).into_result()?;
         if !is_valid {
-            return Err(Failure::new("Signature verification failed"));
+            let failure = Failure::new("Signature verification failed");
+            return Err(match encoding_hint(&key, &signature) {
+                Some(hint) => failure.advising(hint),
+                None => failure,
+            });
         }
         done("Signature verified successfully")
     }
@@ -113,4 +118,26 @@ impl SignatureArgs {
         let path = self.signature_path.as_deref();
         context.read_file_or_base64(path, self.signature.as_deref(), "--signature")
     }
+}
+
+/// Says which encoding `crypto verify` takes, if `signature` has the wrong length for `key`.
+fn encoding_hint(key: &Key, signature: &[u8]) -> Option<String> {
+    let (length, encoding) = match key.key_type {
+        KeyType::Rsa => (key.modulus.len(), "raw bytes"),
+        KeyType::Ec => {
+            // For an EC key, `modulus_bits` identifies the curve.
+            let curve = curve::by_nid(key.modulus_bits)?;
+            (2 * usize::from(curve.key_bits).div_ceil(8), "r and s as raw bytes, not DER")
+        }
+        _ => return None,
+    };
+    if signature.len() == length {
+        return None;
+    }
+
+    Some(format!(
+        "the signature can't be parsed; cloudhsm-cli takes {encoding}: {length} bytes for this \
+         key, but this signature has {}",
+        signature.len()
+    ))
 }

@@ -3,6 +3,7 @@
 use super::import_export::AES_KEY_ADVICE;
 use super::output_file;
 use super::prelude::*;
+use super::unwrap_key::explain_base64;
 use crate::files::write_file::Readers;
 use crate::shell::input::words::{Word, asks_for_help};
 use crate::tools::key_mgmt_util::language::AnyFlag;
@@ -229,6 +230,7 @@ fn convert_file(
     let answer = context.begin().wrap_on_host(direction, key, iv.as_deref(), &input.content);
 
     let mut status = answer.status;
+    explain_base64(&mut status, &input.content);
     // An unwrapped key is plaintext, so only the file's owner may read it.
     let readers = if direction == HostWrap::Wrap { Readers::Unrestricted } else { Readers::Owner };
     output_file::write(&mut status, &file, answer.value.as_deref(), readers);

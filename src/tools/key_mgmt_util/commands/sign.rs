@@ -5,10 +5,13 @@ use super::{key_flags, output_file};
 use crate::files::write_file::Readers;
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::attribute::Attribute;
-use kmu_hsm::crypto::signature::Mechanism;
+use kmu_hsm::crypto::signature::{Mechanism, Verdict};
 use kmu_hsm::key::{Class, KeyType};
 use kmu_hsm::settings::Vendor;
 use kmu_hsm::{Answer, Status};
+
+/// The size in bytes of the largest file that AWS's tool signs or verifies.
+const MAX_AWS_MESSAGE_LENGTH: usize = 65_536;
 
 /// `-f` for `sign`: the file that holds the message to sign. Unlike in `verify`, an unreadable file
 /// doesn't also cause the "Message file (-f) is missing." error.
@@ -141,6 +144,7 @@ fn run_sign(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
     report_if_unreachable(context, status.code);
     if status.code.is_success() && context.tracks_differences() {
         note_differences(context, key);
+        note_if_too_large(context, &message);
     }
 
     output_file::write(&mut status, &file, answer.value, Readers::Unrestricted);
@@ -153,6 +157,12 @@ fn note_differences(context: &mut Context<'_>, key: Handle) {
         CurveSupport::NotEc => {}
         CurveSupport::Supported => context.note_difference(Difference::UnpaddedSignature),
         CurveSupport::Unsupported => context.note_difference(Difference::Curve),
+    }
+}
+
+fn note_if_too_large(context: &mut Context<'_>, message: &FileContent) {
+    if context.session.vendor() == Vendor::Aws && message.content.len() > MAX_AWS_MESSAGE_LENGTH {
+        context.note_difference(Difference::LargeMessage);
     }
 }
 
@@ -195,13 +205,34 @@ fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<Return
 
     // Note if the real tool couldn't have checked this signature.
     let was_checked = answer.value.is_some();
-    if was_checked
-        && context.tracks_differences()
-        && curve_support(context, key) == CurveSupport::Unsupported
-    {
-        context.note_difference(Difference::VerificationCurve);
+    if was_checked && context.tracks_differences() {
+        if curve_support(context, key) == CurveSupport::Unsupported {
+            context.note_difference(Difference::VerificationCurve);
+        }
+        note_if_too_large(context, &message);
     }
-    context.end(&Reply::Verified(answer))
+
+    let encoding_hint = answer.value.and_then(encoding_hint);
+    let code = context.end(&Reply::Verified(answer))?;
+    if let Some(hint) = encoding_hint {
+        context.console.warn(hint);
+    }
+    Ok(code)
+}
+
+/// Says which encoding `verify` takes, if the signature couldn't be parsed.
+fn encoding_hint(verdict: Verdict) -> Option<&'static str> {
+    match verdict {
+        Verdict::Malformed => Some(
+            "the signature can't be parsed; key_mgmt_util takes an ECDSA signature for this key's \
+             curve in binary DER, as sign and OpenSSL write it",
+        ),
+        Verdict::WrongLength => Some(
+            "the signature can't be parsed; key_mgmt_util takes an RSA signature as raw bytes, as \
+             many as the key's modulus has",
+        ),
+        Verdict::Valid | Verdict::OtherDigest | Verdict::Mismatch => None,
+    }
 }
 
 /// Reads the key's type, as the real client does before it signs or verifies. Prints an error if

@@ -7,13 +7,14 @@ use super::new_key_flags::{KEY_TYPES, TIMEOUT, USERS, format_choice};
 use super::prelude::*;
 use super::wrap_key::{
     self, ADDITIONAL_DATA, HASH, IV, MECHANISMS, NO_HEADER, check_mechanism, default_mark,
-    ignored_flags, read_mechanism, wrap_mechanism,
+    ignored_flags, note_custom_iv, read_mechanism, wrap_mechanism,
 };
 use super::{finish, key_flags};
+use crate::tools::error_hints;
 use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
 use kmu_hsm::crypto::wrap::Mechanism;
 use kmu_hsm::key::Class;
-use kmu_hsm::{Described, UnwrapKey};
+use kmu_hsm::{Described, Status, UnwrapKey};
 
 static UNWRAPPING_KEY: Flag<Handle> = key_flags::IMPORT_KEY
     .explained(&["Handle of the key that unwraps it; 4 is the HSM's own"])
@@ -113,6 +114,11 @@ fn unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode
     let request = unwrap_request(arguments)?;
 
     let (step, mut answer) = context.begin().unwrap_key(&request);
+    explain_base64(&mut answer.status, &request.wrapped);
+    if answer.value.is_some() {
+        note_custom_iv(context, &request.how);
+    }
+
     let has_header = !arguments.has(&NO_HEADER);
     if has_header {
         return Ok(finish::key(context, arguments, KeyOrigin::Unwrap, answer, Reply::KeyCreated));
@@ -125,6 +131,13 @@ fn unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode
     }
     let reply = |created| Reply::BareKeyUnwrapped(created, step);
     Ok(finish::key(context, arguments, KeyOrigin::Unwrap, answer, reply))
+}
+
+/// Replaces the reason why `file` can't be unwrapped, if it is base64 text.
+pub fn explain_base64(status: &mut Status, file: &[u8]) {
+    if let Some(hint) = error_hints::base64_wrapped_key(status, file) {
+        status.detail = Some(hint.to_owned());
+    }
 }
 
 fn unwrap_request(arguments: &Arguments) -> Result<UnwrapKey, Usage> {

@@ -3,7 +3,7 @@
 use super::key_flags;
 use super::new_key_flags::{self, KEY_TYPES, LABEL, SESSION, format_choice};
 use super::prelude::*;
-use super::unwrap_key::FILE;
+use super::unwrap_key::{FILE, explain_base64};
 use crate::tools::key_mgmt_util::language::{Message, WRAPPING_KEY};
 use crate::tools::key_mgmt_util::reply::KeyCreated;
 use kmu_hsm::crypto::wrap::Mechanism;
@@ -132,7 +132,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     warn_of_defaults(context, arguments);
 
     let (iv, wrapped) = iv_and_wrapped_key(arguments, &file.content);
-    let answer = context.begin().unwrap_with_size(&UnwrapWithSize {
+    let mut answer = context.begin().unwrap_with_size(&UnwrapWithSize {
         wrapped: wrapped.to_vec(),
         unwrapping_key,
         mechanism,
@@ -146,6 +146,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
             ..new_key_flags::options_with_label(arguments, label)
         },
     });
+    explain_base64(&mut answer.status, &file.content);
     context.end(&Reply::KeyCreated(KeyCreated {
         origin: KeyOrigin::UnwrapWithSize,
         answer,

@@ -7,6 +7,7 @@ use super::prelude::*;
 use super::{key_flags, output_file};
 use crate::files::write_file::{NewFile, Readers, is_same_file};
 use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
+use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::crypto::wrap::{Hash, Mechanism};
 use kmu_hsm::key::Class;
 use kmu_hsm::settings::{Firmware, Vendor};
@@ -179,12 +180,30 @@ pub fn wrap_mechanism(arguments: &Arguments, iv: Option<Vec<u8>>) -> WrapMechani
 /// Checks that `-m` was given if it's required. AWS's Client SDK 3 (the `aws-3` profile) requires
 /// it, while the other emulated clients have a default mechanism.
 pub fn check_mechanism(context: &Context<'_>, is_given: bool) -> Result<(), Usage> {
-    let has_default =
-        context.session.firmware() == Firmware::First || context.session.vendor() != Vendor::Aws;
-    if is_given || has_default {
+    if is_given || !is_aws_3(context) {
         return Ok(());
     }
     Err(Usage::error("Wrapping mechanism (-m) is missing."))
+}
+
+/// Notes an IV that AWS's Client SDK 3 has refused since version 3.1.0.
+pub fn note_custom_iv(context: &mut Context<'_>, how: &WrapMechanism) {
+    /// The default IV of AES key wrap (RFC 3394, section 2.2.3.1).
+    const DEFAULT_IV: [u8; 8] = [0xa6; 8];
+
+    let Some(iv) = &how.initialization_vector else { return };
+    let is_refused = match how.mechanism {
+        Mechanism::AesKeyWrapPadPkcs5 | Mechanism::NistAesWrapNoPad => *iv != DEFAULT_IV,
+        Mechanism::NistAesWrapPad => true,
+        _ => false,
+    };
+    if is_refused && is_aws_3(context) {
+        context.note_difference(Difference::CustomIv);
+    }
+}
+
+fn is_aws_3(context: &Context<'_>) -> bool {
+    context.session.vendor() == Vendor::Aws && context.session.firmware() != Firmware::First
 }
 
 /// Returns a warning if `-aad` or `-iv_file` was given but has no effect with `mechanism`. The real
@@ -219,6 +238,7 @@ fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, 
     let mut status = answer.status;
     if let Some(wrapped) = &answer.value {
         context.console.note_wrapped_key(request.key);
+        note_custom_iv(context, &request.how);
         let outputs = outputs_for(wrapped, &key_file, iv_file.as_deref());
         if let Err((path, error)) = write_together(&outputs) {
             output_file::fail(&mut status, path, &error);

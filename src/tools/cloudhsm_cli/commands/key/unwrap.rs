@@ -3,6 +3,7 @@
 use super::mechanism::{GcmArgs, OaepArgs, hexadecimal, plain};
 use super::{NewSecretKey, Selection};
 use crate::tools::cloudhsm_cli::commands::prelude::*;
+use crate::tools::error_hints;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::wrap::Mechanism;
 use kmu_hsm::key::{Class, KeyType};
@@ -126,7 +127,13 @@ impl UnwrapArgs {
 
         let bare_key = BareKey { wrapped, unwrapping_key: unwrapping.handle, how, class, key_type };
         let mut request = context.begin(Operation::Create);
-        let handle = request.unwrap_bare_key(&bare_key, &template).into_result()?;
+        let answer = request.unwrap_bare_key(&bare_key, &template);
+        if data_path.is_some()
+            && let Some(hint) = error_hints::base64_wrapped_key(&answer.status, &bare_key.wrapped)
+        {
+            return Err(Failure::from(answer.status).advising(hint));
+        }
+        let handle = answer.into_result()?;
         success(context.describe_one(handle)?)
     }
 }
