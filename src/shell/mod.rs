@@ -332,6 +332,7 @@ impl Shell {
             return Ok(LineOutcome::Nothing);
         }
 
+        self.console.warn_if_test(line);
         self.console.record_command(line, &*self.tool)?;
         if self.console.is_comment(line) {
             return Ok(LineOutcome::Nothing);

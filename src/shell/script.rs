@@ -97,6 +97,7 @@ impl Shell {
         // A `#` in the first column always starts a comment. An indented one needs `--strict`.
         if text.starts_with('#') || self.console.is_comment(&text) {
             self.print_unrecorded_notice(Notice::ScriptComment(&text));
+            self.console.warn_if_test(&text);
             self.console.take_write_error()?;
             return Ok(LineOutcome::Nothing);
         }

@@ -30,6 +30,7 @@ use super::terminal::password;
 use super::terminal::typed_input::TypedInput;
 use super::tool::{Console, NoAnswer, Tool};
 use kmu_cluster_setup::run::journal::{self, Difference};
+use kmu_cluster_setup::suggestion::has_stored_cluster;
 use kmu_cluster_setup::text::Utf8;
 use kmu_hsm::names::Handle;
 use kmu_hsm::user::PASSWORD_LENGTH;
@@ -75,6 +76,8 @@ pub struct ShellConsole {
     sink: Box<dyn Write>,
     presentation: Presentation,
     pub allows_comments: bool,
+    /// Whether the input has turned out to be a golden test, and the cluster is a stored one.
+    is_misplaced_test: bool,
     /// The number of lines that were read from a pipe.
     lines_read: usize,
     /// Whether the cursor is still on the prompt's line after a read, because the input and its
@@ -101,6 +104,7 @@ impl ShellConsole {
             sink,
             presentation,
             allows_comments: false,
+            is_misplaced_test: false,
             lines_read: 0,
             is_prompt_line_open: false,
             line: CurrentLine::default(),
@@ -143,6 +147,19 @@ impl ShellConsole {
     /// enables. Without it, they are rejected at the prompt, as in the real tools.
     pub fn is_comment(&self, line: &str) -> bool {
         self.allows_comments && words::is_comment(line)
+    }
+
+    /// Warns at the first `# kmu:` line if the session uses a stored cluster, because a golden test
+    /// expects a new one, and may delete the user's keys. The cluster of `kmu run` is temporary.
+    pub fn warn_if_test(&mut self, line: &str) {
+        let is_test = line.trim_start().starts_with("# kmu:");
+        if is_test && !self.is_misplaced_test && has_stored_cluster() && !journal::is_kept() {
+            self.is_misplaced_test = true;
+            self.warn(
+                "the options of a # kmu: line are ignored here, and the commands run on your stored \
+                 cluster; to run a golden test safely, use kmu test",
+            );
+        }
     }
 
     /// Prompts for a command line and reads it.
@@ -496,6 +513,8 @@ impl Console for ShellConsole {
             self.line.explanation.borrow_mut().reasons.push(without_passwords(reason));
         }
 
+        // Advice such as "start kmu with --login" would help the test to change the stored cluster.
+        let hint = if self.is_misplaced_test { &hint.without_advice() } else { hint };
         match self.line.number {
             Some(number) => self.warn_without_line_number(&hint.at_line(number)),
             None => self.warn_without_line_number(hint),
