@@ -23,6 +23,9 @@ use kmu_cluster_setup::{Profile, environment};
 /// The subcommands whose last arguments are another program's command line.
 const TAKES_PROGRAM: [&str; 2] = ["run", "sweep"];
 
+/// What other test runners call `--bless`.
+const BLESS_SYNONYMS: [&str; 5] = ["-u", "--update", "--accept", "--overwrite", "--regenerate"];
+
 impl Cli {
     /// Parses the process's arguments, or exits after printing the help, the version or a usage
     /// error.
@@ -212,19 +215,22 @@ fn exit_with_usage(mut error: clap::Error, arguments: &[OsString], subcommand: &
     exit_with(&error)
 }
 
-/// Points from an unknown option to `--bless`, unless it resembles one that `kmu test` accepts.
+/// Points from an option such as `--update` to `--bless`, and never to an option that `kmu test`
+/// rejects.
 fn suggest_test_option(error: &mut clap::Error) {
-    if let Some(ContextValue::String(similar)) = error.get(ContextKind::SuggestedArg) {
+    if let Some(ContextValue::String(unknown)) = error.get(ContextKind::InvalidArg)
+        && BLESS_SYNONYMS.contains(&unknown.as_str())
+    {
+        error.remove(ContextKind::SuggestedArg);
+        let tip = "if you meant to overwrite the golden files, the option is '--bless'";
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
+    } else if let Some(ContextValue::String(similar)) = error.get(ContextKind::SuggestedArg) {
         let name = similar.trim_start_matches('-');
         let is_global = Cli::command().get_arguments().any(|option| option.get_id() == name);
-        if !is_global || global_options_used_by(TEST).contains(&name) {
-            return;
+        if is_global && !global_options_used_by(TEST).contains(&name) {
+            error.remove(ContextKind::SuggestedArg);
         }
     }
-
-    error.remove(ContextKind::SuggestedArg);
-    let tip = "if you meant to overwrite the golden files, the option is '--bless'";
-    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
 }
 
 /// Hides each global option from the help of the subcommands that accept it but don't use it.
