@@ -7,9 +7,8 @@ use std::path::{Path, PathBuf};
 
 use walkdir::{DirEntry, WalkDir};
 
-use super::golden_file;
 use crate::harness::Diagnostic;
-use crate::recording::test_files::{GOLDEN_EXTENSION, SCRIPT_EXTENSION, is_script};
+use crate::recording::test_files::{GOLDEN_EXTENSION, SCRIPT_EXTENSION, is_golden, is_script};
 use kmu_cluster_setup::own::directory;
 
 /// A script, which is missing if only its golden file is left, or else a path with an `error`.
@@ -94,7 +93,7 @@ fn test_of(file: &Path) -> Option<Found> {
         return Some(Found::error(file, "a script's name must end in lowercase .kmu; rename it"));
     }
 
-    match golden_file::is_ours(file) {
+    match is_golden(file) {
         Ok(true) => Some(Found { path: script, error: None }),
         Ok(false) => None,
         Err(error) => Some(Found::error(file, format!("can't read the file: {error}"))),

@@ -3,11 +3,11 @@
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
-use super::golden_file;
 use crate::harness::Diagnostic;
 use crate::harness::paths::{EscapingPath, check_path};
 use crate::harness::scratch_dir::{FileError, ScratchDir};
 use crate::harness::script_runner::ScriptTool;
+use crate::recording::test_files::is_golden;
 use crate::shell::Shell;
 use crate::shell::input::words::Word;
 use crate::shell::inspect::Inspection;
@@ -102,7 +102,7 @@ impl<'a> TestFiles<'a> {
             FileError::EscapingLink(name) => Error::Link(name),
             other => Error::Other(other),
         })?;
-        if matches!(golden_file::is_ours(&path), Ok(true)) {
+        if matches!(is_golden(&path), Ok(true)) {
             return Err(Error::Golden(name.to_owned()));
         }
         Ok(())

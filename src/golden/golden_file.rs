@@ -2,22 +2,16 @@
 
 use std::fmt;
 use std::fs::File;
-use std::io::{self, Read};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::files::write_file::{NewFile, Readers};
 use crate::harness::{Diagnostic, cleanup};
-use crate::recording::test_files::GOLDEN_EXTENSION;
+use crate::recording::test_files::{FIRST_LINE, GOLDEN_EXTENSION, has_first_line};
 use crate::recording::{MAX_LENGTH, MAX_LINES};
 use kmu_cluster_setup::read_whole::read_whole;
 use kmu_cluster_setup::text::utf8;
 use zeroize::Zeroizing;
-
-/// Tells kmu's golden files from those of other programs.
-pub const FIRST_LINE: &str = "# Written by kmu test --bless. Don't edit.";
-
-/// How many bytes of a file to read when looking for [`FIRST_LINE`].
-const HEAD_LENGTH: u64 = 1024;
 
 pub struct GoldenFile {
     path: PathBuf,
@@ -78,16 +72,6 @@ impl fmt::Display for GoldenFile {
     }
 }
 
-/// Whether `path` is a golden file that `kmu test` wrote.
-pub fn is_ours(path: &Path) -> io::Result<bool> {
-    if path.extension() != Some(GOLDEN_EXTENSION.as_ref()) || !path.is_file() {
-        return Ok(false);
-    }
-    let mut head = Vec::new();
-    File::open(path)?.take(HEAD_LENGTH).read_to_end(&mut head)?;
-    Ok(has_first_line(&String::from_utf8_lossy(&utf8(&head))))
-}
-
 /// Removes what editors and Git may change: carriage returns, and the whitespace at the end of each
 /// line and of the text.
 pub fn normalized(text: &str) -> String {
@@ -106,8 +90,4 @@ pub fn read_as_utf8(path: &Path) -> io::Result<Zeroizing<Vec<u8>>> {
         return Err(io::Error::other(format!("it has more than {MAX_LINES} lines")));
     }
     Ok(bytes)
-}
-
-fn has_first_line(text: &str) -> bool {
-    text.lines().next().map(str::trim_ascii_end) == Some(FIRST_LINE)
 }

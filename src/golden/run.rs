@@ -4,13 +4,13 @@ use std::io::Cursor;
 use std::path::Path;
 
 use super::files::TestFiles;
-use super::golden_file::FIRST_LINE;
 use super::options::Header;
 use super::script::{Script, ScriptLine, Session};
 use super::verdict::{self, Stop};
 use crate::harness::faults::InjectedFaults;
 use crate::harness::script_runner::{FinishedLine, ScriptRunner, ScriptTool};
 use crate::harness::{Diagnostic, system_error};
+use crate::recording::test_files::FIRST_LINE;
 use crate::recording::{MAX_LENGTH, MAX_LINES};
 use crate::session_options::with_absolute_paths;
 use crate::shell::input::line::Line;

@@ -30,7 +30,8 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
     }
     let mut candidates = Vec::new();
     search(path, &mut HashSet::new(), &mut candidates);
-    let has_tests = candidates.iter().any(|(file, _)| test_files::is_script(file));
+    let has_scripts = candidates.iter().any(|(file, _)| test_files::is_script(file));
+    let has_tests = candidates.iter().any(|(file, _)| test_files::is_blessed_script(file));
     candidates.retain(|(file, action)| has_suffix(file) || matches!(action, Action::Fail(_)));
 
     // Not every `*.txt` file is a recording: some are the input files of other recordings.
@@ -47,7 +48,7 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
         }
     }
 
-    if has_only_tests {
+    if has_only_tests || (has_scripts && actions.is_empty()) {
         let command = test_files::command(path);
         let reason = format!("this directory has golden tests, but no recordings; use: {command}");
         actions.push((path.to_owned(), Action::Fail(Diagnostic::without_line(reason))));
