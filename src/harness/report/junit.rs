@@ -64,12 +64,13 @@ impl TestCase {
 
         let outcome = match &report.status {
             Status::Error(error) => Self::with_details(TestStatus::Error, describe(error)),
-            status if status.outcome() == Outcome::Different => Self {
-                status: Some(TestStatus::Failure),
-                message: text::reason(status),
-                details: text::details(report, TextStyle::PLAIN),
-                ..Self::default()
-            },
+            status if status.outcome() == Outcome::Different => {
+                let details = text::details(report, TextStyle::PLAIN);
+                Self::with_details(
+                    TestStatus::Failure,
+                    format!("{}\n{details}", text::reason(status)),
+                )
+            }
             // With `--deny-warnings`, a warning is a failure.
             _ if report.is_denied() => Self::with_details(TestStatus::Failure, warnings.clone()),
             Status::Skipped => Self::with_details(TestStatus::Skipped, warnings.clone()),
@@ -84,7 +85,8 @@ impl TestCase {
         }
     }
 
-    /// An unnamed test case whose message is the first line of `details`.
+    /// An unnamed test case whose message is the first line of `details`. GitLab ignores the
+    /// message, so the details must include it.
     fn with_details(status: TestStatus, details: String) -> Self {
         let message = details.lines().next().unwrap_or_default().to_owned();
         Self { status: Some(status), message, details, ..Self::default() }

@@ -250,3 +250,45 @@ fn json_junit_and_annotations_name_the_line_of_the_script() {
     assert_eq!(test(&scratch, &["--junit", "out/r.xml", "--login"]).0, 2);
     assert!(scratch.read("out/r.xml").contains("kmu test didn't finish"));
 }
+
+#[test]
+fn junit_text_starts_with_the_reason_that_the_message_has() {
+    let scratch = suite(ROOT);
+    bless(&scratch);
+    let cases = [
+        ("a", format!("{ROOT}findKey\n"), "failure", "1 command differs"),
+        (
+            "b",
+            String::from("# fails: 0xa8\nlistUsers\n"),
+            "failure",
+            "line 2: listUsers should fail, but succeeded",
+        ),
+        ("c", String::from("listUsers\n"), "failure", "tests/c.golden is missing"),
+        (
+            "d",
+            String::from("# kmu: --fault 'sign: down'\nlistUsers\n"),
+            "failure",
+            "line 1: the fault",
+        ),
+        (
+            "e",
+            String::from("$ openssl version\n"),
+            "failure",
+            "line 1: a test can't run other programs",
+        ),
+        ("f", String::from("exit\n"), "error", "the script has no commands"),
+    ];
+    for (name, script, ..) in &cases {
+        scratch.write(&format!("tests/{name}.kmu"), script);
+    }
+    test(&scratch, &["--junit", "r.xml"]);
+
+    let report = scratch.read("r.xml");
+    let elements: Vec<_> = report.split("<testcase ").skip(1).collect();
+    assert_eq!(elements.len(), cases.len(), "{report}");
+    for (element, (.., kind, reason)) in elements.iter().zip(cases) {
+        let (_, rest) = element.split_once(&format!("<{kind} message=\"")).unwrap();
+        let (message, text) = rest.split_once("\">").unwrap();
+        assert!(message.starts_with(reason) && text.starts_with(message), "{element}");
+    }
+}
