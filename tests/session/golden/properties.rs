@@ -122,9 +122,8 @@ fn diff_has_every_line_that_bless_changes_and_no_other_file_changes() {
 #[test]
 fn wait_passes_only_if_the_real_tool_would_stop_waiting() {
     let mut rng = Rng::new(0);
-    for _ in 0..repetitions(4) {
-        let command =
-            rng.pick(&["genECCKeyPair -i 2", "genSymKey -t 31 -s 32", "importPubKey -f key.pem"]);
+    let commands = ["genECCKeyPair -i 2", "genSymKey -t 31 -s 32", "importPubKey -f key.pem"];
+    for command in commands {
         let node = rng.below(3);
         let waiting = |outage: &str, marker: &str, timeout: &str| {
             let scratch = suite(format!(
@@ -136,12 +135,13 @@ fn wait_passes_only_if_the_real_tool_would_stop_waiting() {
         };
 
         let rollback = "# fails: Rolling back";
-        let no_limit = rng.pick(&["", "-timeout 0"]);
-        for marker in ["", rollback] {
-            let message = "line 3: the real key_mgmt_util waits forever for -min_srv";
-            assert_rejected(&waiting("down", marker, no_limit), 1, message);
+        for no_limit in ["", "-timeout 0"] {
+            for marker in ["", rollback] {
+                let message = "line 3: the real key_mgmt_util waits forever for -min_srv";
+                assert_rejected(&waiting("down", marker, no_limit), 1, message);
+            }
+            bless(&waiting("up_after 3", "", no_limit));
         }
         bless(&waiting("down", rollback, "-timeout 2"));
-        bless(&waiting("up_after 3", "", no_limit));
     }
 }
