@@ -135,7 +135,7 @@ fn schema() -> Schema {
 
 #[test]
 fn replay_output_matches_the_schema_for_every_status() {
-    let schema = Schema(json!({ "$ref": "#/$defs/replay", "$defs": schema().0["$defs"] }));
+    let schema = schema();
     let scratch = Scratch::new();
     scratch.write("a.txt", "# copy: b.txt\n# fault: sign: down\nCommand:  exit\n");
     scratch.write("b.txt", "Command:  exit\n");
@@ -150,6 +150,28 @@ fn replay_output_matches_the_schema_for_every_status() {
         }
     }
     assert_eq!(statuses.join(" "), "same skipped different error same skipped rewritten error");
+}
+
+#[test]
+fn test_output_matches_the_schema() {
+    let schema = schema();
+    let scratch = Scratch::new();
+    scratch.write("a.kmu", "listUsers\n");
+    scratch.write("b.kmu", "findKey\n");
+    scratch.write("c.kmu", "");
+    let mut statuses = Vec::new();
+    for options in [&["--bless"][..], &[]] {
+        let arguments = [&["test", "--output", "json", "."], options].concat();
+        for line in scratch.run(&arguments, "").stdout().lines() {
+            let mut object: Value = serde_json::from_str(line).unwrap();
+            assert_eq!(schema.check(&object), Ok(()));
+            statuses.push(object["status"].as_str().unwrap().to_owned());
+
+            object["status"] = json!("unheard of");
+            assert!(schema.check(&object).is_err());
+        }
+    }
+    assert_eq!(statuses.join(" "), "rewritten different error same different error");
 }
 
 fn scratch() -> Scratch {

@@ -20,7 +20,7 @@ impl Schema {
         let has = |name: &Value| fields.contains_key(name.as_str().unwrap());
         for (keyword, rule) in schema.as_object().unwrap() {
             let holds = match keyword.as_str() {
-                "$schema" | "$defs" | "title" | "description" | "then" => true,
+                "$schema" | "$defs" | "title" | "description" | "then" | "else" => true,
                 "type" if rule.is_array() => list(rule).iter().any(|name| is_a(value, name)),
                 "type" => is_a(value, rule),
                 "const" => value == rule,
@@ -67,6 +67,8 @@ impl Schema {
                 "if" => {
                     if self.apply(rule, value).is_ok() {
                         self.apply(&schema["then"], value)?;
+                    } else if let Some(otherwise) = schema.get("else") {
+                        self.apply(otherwise, value)?;
                     }
                     true
                 }
