@@ -1,7 +1,7 @@
 name: kmu
 description: Install kmu, a local emulator for AWS CloudHSM and its command-line tools
 branding:
-  icon: key
+  icon: lock
   color: blue
 
 inputs:
