@@ -71,6 +71,22 @@ fn owner_tells_an_own_key_from_a_shared_one() {
 }
 
 #[test]
+fn own_name_means_oneself_even_if_another_node_has_a_namesake() {
+    let scratch = Scratch::new();
+    let recreate = "loginHSM CO admin admin_pwd\nserver 1\ndeleteUser CU trent\ny\n\
+                    createUser CU trent example_pwd\ny\n";
+    scratch.run(&["--strict", "cloudhsm_mgmt_util"], recreate).succeeded();
+
+    let script = "loginHSM -u CU -s trent -p example_pwd\ngenSymKey -t 31 -s 32 -l kek\n\
+                  getKeyInfo -k trent/@kek\n";
+    for (node, user) in [(1, 7), (0, 6)] {
+        scratch.write("node.toml", format!("session_node = {node}"));
+        let output = scratch.run(&["--strict", "--cluster", "node.toml"], script).succeeded();
+        assert!(output.contains(&format!("Owned by user {user}")), "{output}");
+    }
+}
+
+#[test]
 fn any_user_of_a_cluster_file_can_be_named() {
     let scratch = Scratch::new();
     let owners = ["ci@example.com", "team/a", "private", "Mixed Case", "4"];

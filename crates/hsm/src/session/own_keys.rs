@@ -4,7 +4,7 @@
 use crate::session::Session;
 use crate::session::keys::{Persistence, open_row, placement};
 use crate::session::login::Login;
-use crate::store::{KeyFilter, KeyIndex, KeyRow, KeySearch};
+use crate::store::{KeyFilter, KeyIndex, KeyRow, KeySearch, known_to};
 use crate::types::{Answer, Key, Outcome, ReturnCode, UserId, UserType};
 
 /// A key that a user owns, or that is shared with the user.
@@ -37,16 +37,17 @@ impl Session {
         Answer::of(|| {
             self.verified_login()?;
 
-            let mut keys = Vec::new();
-            for user in self.state().read().users()? {
-                if user.name.eq_ignore_ascii_case(owner) {
-                    let filter =
-                        KeyFilter { label: Some(label.to_owned()), ..KeyFilter::default() };
-                    let search = KeySearch { filter, owner: Some(user.id), ..KeySearch::default() };
-                    keys.extend(self.matching_rows(&search)?.into_iter().map(|(row, _)| row.index));
-                }
-            }
-            Ok(keys)
+            // Nodes can have different users of one name, so prefer the one that could log in here.
+            let rows = self.state().read().user_rows()?;
+            let mut users = known_to(&rows, Some(self.nodes().session_node()));
+            users.extend(known_to(&rows, None));
+            let Some(user) = users.iter().find(|user| user.name.eq_ignore_ascii_case(owner)) else {
+                return Ok(Vec::new());
+            };
+
+            let filter = KeyFilter { label: Some(label.to_owned()), ..KeyFilter::default() };
+            let search = KeySearch { filter, owner: Some(user.id), ..KeySearch::default() };
+            Ok(self.matching_rows(&search)?.into_iter().map(|(row, _)| row.index).collect())
         })
     }
 
