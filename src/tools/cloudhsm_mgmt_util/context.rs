@@ -9,6 +9,7 @@ use super::wording::{FAREWELL, INVALID_CHOICE, NO_PASSWORD, PASSWORDS_DIFFER};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::input::words::Word;
 use crate::shell::journal::note_difference;
+use crate::shell::presentation::Persona;
 use crate::shell::tool::{Console, LineOutcome};
 use crate::tools::error_hints;
 use crate::tools::question::Question;
@@ -34,6 +35,7 @@ pub struct Context<'a> {
     pub user: Option<String>,
     /// Whether `--strict` ends the session at the first failure.
     pub stops_at_failure: bool,
+    pub persona: Persona,
     pub console: &'a mut dyn Console,
 }
 

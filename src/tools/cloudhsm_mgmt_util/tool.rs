@@ -209,6 +209,7 @@ impl CloudhsmMgmtUtil {
             nearest_name: commands::nearest_name,
             user: None,
             stops_at_failure: self.stops_at_failure,
+            persona: self.persona,
             console,
         };
         (command.run)(&mut context, &values)

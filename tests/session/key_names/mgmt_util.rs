@@ -70,6 +70,18 @@ fn unresolved_name_fails_before_the_question_and_unlike_a_refusal() {
 }
 
 #[test]
+fn malformed_name_is_unlike_a_refusal_too() {
+    let scratch = with_keys();
+    let share = |name: &str| run(&scratch, &format!("{OWNER}\nshareKey {name} 4 1\ny")).stdout();
+    assert!(share("public@release").contains("Invalid input"));
+    for name in ["pubic@release", "example_user@release", "example_user/release", "/@release", "@"]
+    {
+        let output = share(name);
+        assert!(output.contains(UNRESOLVED) && !output.contains("Invalid input"), "{output}");
+    }
+}
+
+#[test]
 fn only_share_key_picks_the_private_key_of_a_pair() {
     let scratch = with_keys();
     let lines = format!("{OWNER}\nshareKey @release 4 1\ny\ngetKeyInfo 7");
@@ -104,6 +116,7 @@ fn names_are_rejected_under_the_real_name() {
             let finished = Finished(scratch.shell(&format!("{} < script", program.display())));
             (finished.stdout(), finished.stderr().replace(key, "x"))
         });
+        assert!(named.0.contains("loginHSM success") && named.1.contains("must be a key handle"));
         assert_eq!(named, invalid);
     }
 }

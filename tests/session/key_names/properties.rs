@@ -84,7 +84,7 @@ fn name_and_handle_are_interchangeable() {
     }
 
     for sign_of_life in
-        ["returned: 0x00", "0xa8", "Owned by user", "shareKey", "0xbb", "Key Handle : 1"]
+        ["returned: 0x00", "0xa8", "Owned by user", "shareKey success", "0xbb", "Key Handle : 1"]
     {
         assert!(all_output.contains(sign_of_life), "{sign_of_life}");
     }
@@ -147,6 +147,8 @@ fn session(
 /// Picks one of the ways in which `user` can name `key`.
 fn name(key: &Key, user: &str, rng: &mut Rng) -> String {
     let Key { owner, class, label, .. } = key;
+    // Only a pair needs the class.
+    let class = if *class == "secret" && rng.one_in(2) { "" } else { class };
     if *owner == user && rng.one_in(2) {
         return format!("{class}@{label}");
     }

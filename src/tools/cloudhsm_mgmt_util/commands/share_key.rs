@@ -1,6 +1,8 @@
 //! The `shareKey` command.
 
 use super::prelude::*;
+use crate::shell::presentation::Persona;
+use crate::tools::cloudhsm_mgmt_util::key_names::UNRESOLVED;
 use kmu_hsm::key::Class;
 
 const KEY: Parameter = HANDLE.for_classes(&[Class::Private, Class::Secret]);
@@ -15,7 +17,11 @@ pub static COMMAND: Command = Command {
     operation: Operation::Set,
     questions: &[Question::Confirmation],
     ..Command::new("shareKey", &[KEY, RECIPIENT, SHARES], |context, words| {
-        let Ok(handle) = words[0].parse().map(Handle) else { return context.reject(INVALID_INPUT) };
+        let Ok(handle) = words[0].parse().map(Handle) else {
+            // The HSM's refusal reads like `INVALID_INPUT`, so a malformed name must not print that.
+            let is_name = context.persona == Persona::Kmu && words[0].contains(['@', '/']);
+            return context.reject(if is_name { UNRESOLVED } else { INVALID_INPUT });
+        };
         let Ok(user) = words[1].parse() else { return context.reject(INVALID_INPUT) };
         let is_shared = match words[2].as_str() {
             "0" => false,

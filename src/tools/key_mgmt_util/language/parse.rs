@@ -264,8 +264,8 @@ impl Parser<'_> {
             return flag.explain_rejection(word, vendor);
         }
         format!(
-            "{} {}: must be a key handle (a decimal number), @LABEL, private@LABEL, public@LABEL \
-             or secret@LABEL; $ keys lists your keys",
+            "{} {}: must be a key handle (a decimal number), @LABEL, private@LABEL, public@LABEL, \
+             secret@LABEL, or one of these names after OWNER/; $ keys lists your keys",
             flag.name,
             word.escape_debug()
         )
