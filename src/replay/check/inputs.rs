@@ -105,7 +105,8 @@ fn texts(inputs: &[Input]) -> Vec<&str> {
 fn settings(plan: &Plan) -> Vec<Input> {
     let mut inputs = Vec::new();
     for Setting { line, name, value } in &plan.settings {
-        if name == "copy" {
+        // Older recordings lack the `--program` line of `cloudhsm_mgmt_util`, and must still pass.
+        if name == "copy" || (name == "kmu" && value == cloudhsm_mgmt_util::PROGRAM_OPTION) {
             continue;
         }
 

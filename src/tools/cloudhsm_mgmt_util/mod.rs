@@ -28,6 +28,9 @@ use wording::Wording;
 /// The name of this tool in AWS's package.
 pub const NAME: &str = "cloudhsm_mgmt_util";
 
+/// Marks a recording that was made under a real tool's name, so that its replay rejects key names.
+pub(crate) const PROGRAM_OPTION: &str = "--program cloudhsm_mgmt_util";
+
 /// Maps each vendor's name for this tool to the message wording that it uses.
 pub const NAMES: [(&str, Wording); 4] = [
     (NAME, Wording::Aws),

@@ -14,7 +14,7 @@ use super::parameter::ValueKind;
 use super::secrets;
 use super::servers::Servers;
 use super::wording::FAREWELL;
-use crate::recording::prompt;
+use crate::recording::{line, prompt};
 use crate::shell::completion::Completer;
 use crate::shell::input::secrets::{HistoryEntry, Secrecy};
 use crate::shell::input::words::{Word, asks_for_help, has_trailing_comment, is_comment, quoted};
@@ -270,6 +270,9 @@ impl Tool for CloudhsmMgmtUtil {
         }
 
         let mut lines = String::new();
+        if self.persona == Persona::RealTool {
+            lines += &line::setting("kmu", super::PROGRAM_OPTION);
+        }
         for ServerEntry { name, hostname, port } in &self.servers.entries {
             let name = quoted(&escape_controls(name));
             let hostname = quoted(&escape_controls(hostname));

@@ -134,10 +134,25 @@ fn recording_keeps_names_as_typed() {
     let setup = format!("# before: {LOGIN}\n# before: genSymKey -t 31 -s 32 -l env:prod\n");
     scratch.write("session.txt", format!("{setup}{recording}"));
     scratch.run(&["replay", "session.txt"], "").succeeded();
+}
 
-    scratch
-        .write("session.txt", format!("{setup}# kmu: --program cloudhsm_mgmt_util\n{recording}"));
-    assert_eq!(scratch.run(&["replay", "session.txt"], "").status(), 1);
+#[test]
+fn recording_under_a_real_name_replays_without_names() {
+    let scratch = Scratch::new();
+    scratch.write("script", format!("{OWNER}\ngetKeyInfo @x\nquit\n"));
+    let record = |option: &str| {
+        let arguments = format!("--ephemeral record {option} session.txt cloudhsm_mgmt_util");
+        Finished(scratch.shell(&format!("./key_mgmt_util {arguments} < script"))).succeeded()
+    };
+    scratch.link("key_mgmt_util");
+    assert!(record("").contains("Syntax: getKeyInfo"));
+    scratch.run(&["replay", "session.txt"], "").succeeded();
+
+    // Earlier versions didn't write this setting.
+    let recording = scratch.read("session.txt");
+    let (before, after) = recording.split_once("# kmu: --program cloudhsm_mgmt_util\n").unwrap();
+    scratch.write("session.txt", format!("{before}{after}"));
+    record("--check");
 }
 
 #[test]
