@@ -1,8 +1,16 @@
 //! Keeps kmu's key names, such as `@LABEL`, from being translated as key references.
 
+use std::sync::LazyLock;
+
+use regex::Regex;
+
 use super::line::substitutions;
 use super::word::ShellWord;
 use crate::tools::key_name::KeyName;
+
+/// Where the shell itself may use `@`: in backticks, a subscript, `$@` or an operator like `${X@Q}`.
+static SHELL_SYNTAX: LazyLock<Result<Regex, regex::Error>> =
+    LazyLock::new(|| Regex::new(r"`[^`]*`|\[[^\]]*\]|\$\{?@|@[A-Za-z]\}"));
 
 /// Fails if `handle`, an argument in the place of a key handle, is a key name.
 pub fn reject_key_name(handle: &ShellWord) -> Result<(), String> {
@@ -22,15 +30,12 @@ pub fn reject_key_name(handle: &ShellWord) -> Result<(), String> {
     ))
 }
 
-/// Whether the shell word `written` has an `@` that is neither part of a command substitution nor
-/// the syntax for a list. No handle contains one.
+/// Whether the shell word `written` has an `@` in its own text. No handle contains one.
 fn has_literal_at_sign(written: &str) -> bool {
     let mut text = written.to_owned();
     for substitution in substitutions(written) {
         text = text.replace(&substitution, "");
     }
-    for list in ["$@", "${@", "[@]"] {
-        text = text.replace(list, "");
-    }
-    text.contains('@')
+    let Ok(shell_syntax) = &*SHELL_SYNTAX else { return false };
+    shell_syntax.replace_all(&text, "").contains('@')
 }
