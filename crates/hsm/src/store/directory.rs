@@ -147,7 +147,9 @@ fn with_full_disk_as_cause(error: Error, directory: &Path) -> Error {
     /// The free space in bytes that is enough to open or create a database.
     const ENOUGH: u64 = 256 << 10;
 
-    let is_full = |disk: StatVfs| disk.f_bavail.saturating_mul(disk.f_frsize) < ENOUGH;
+    // A file system that doesn't report its size has zero blocks.
+    let is_full =
+        |disk: StatVfs| disk.f_blocks > 0 && disk.f_bavail.saturating_mul(disk.f_frsize) < ENOUGH;
     if matches!(error, Error::Database(_)) && statvfs(directory).is_ok_and(is_full) {
         return Error::Directory { path: directory.to_owned(), cause: Errno::NOSPC.into() };
     }
