@@ -254,6 +254,11 @@ pub trait Console {
         self.print(original);
     }
 
+    /// Whether the input has turned out to be a golden test, and the cluster is a stored one.
+    fn is_misplaced_test(&self) -> bool {
+        false
+    }
+
     /// The recorder, if the session is being recorded.
     fn recorder(&mut self) -> Option<&mut Recorder> {
         None

@@ -438,6 +438,10 @@ impl Console for ShellConsole {
         self.write(text);
     }
 
+    fn is_misplaced_test(&self) -> bool {
+        self.is_misplaced_test
+    }
+
     fn recorder(&mut self) -> Option<&mut Recorder> {
         self.recorder.as_mut()
     }
@@ -513,8 +517,6 @@ impl Console for ShellConsole {
             self.line.explanation.borrow_mut().reasons.push(without_passwords(reason));
         }
 
-        // Advice such as "start kmu with --login" would help the test to change the stored cluster.
-        let hint = if self.is_misplaced_test { &hint.without_advice() } else { hint };
         match self.line.number {
             Some(number) => self.warn_without_line_number(&hint.at_line(number)),
             None => self.warn_without_line_number(hint),

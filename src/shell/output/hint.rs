@@ -33,14 +33,6 @@ impl Hint {
         }
     }
 
-    /// Returns only the cause, if the hint has one.
-    pub(crate) fn without_advice(&self) -> Self {
-        match &self.cause {
-            Some(cause) => cause.into(),
-            None => self.clone(),
-        }
-    }
-
     /// Sets what [`Hint::stable_text`] returns, for a hint that suggests an unused file name.
     pub(crate) fn with_stable_text(self, text: String) -> Self {
         Self { stable_text: Some(text), ..self }

@@ -6,6 +6,7 @@ use super::commands;
 use super::language::{Command, Declaration, ValueHint, read};
 use crate::shell::Hint;
 use crate::shell::input::words::Word;
+use crate::shell::tool::Console;
 use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use kmu_cluster_setup::suggestion;
@@ -32,8 +33,13 @@ pub struct Hints {
 
 impl Hints {
     /// Builds the hint for a command that requires a login, with a command to paste if possible.
-    pub fn login(&self, session: &mut Session) -> Hint {
+    pub fn login(&self, session: &mut Session, console: &dyn Console) -> Hint {
         let cause = "no user is logged in";
+        if console.is_misplaced_test() {
+            // A login would let the test change the stored cluster.
+            return cause.into();
+        }
+
         let Some(users) = session.begin_without_fault().list_users().value else {
             // Fall back to a generic hint. The login itself will report the underlying error.
             return Hint::from("start kmu with --login, or log in first with loginHSM")

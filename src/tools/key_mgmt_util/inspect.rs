@@ -93,7 +93,7 @@ impl Inspector<'_> {
     /// Explains why the user's keys couldn't be listed.
     fn listing_hint(&mut self, status: &Status) -> Option<Hint> {
         match status.code {
-            ReturnCode::NOT_LOGGED_IN => Some(self.hints.login(self.session)),
+            ReturnCode::NOT_LOGGED_IN => Some(self.hints.login(self.session, self.console)),
             ReturnCode::INVALID_USER_TYPE => Some("only crypto users (CU) have keys".into()),
             _ => error_hints::explanation(status),
         }

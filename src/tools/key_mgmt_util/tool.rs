@@ -137,7 +137,7 @@ impl Tool for KeyMgmtUtil {
         let mut printer = Printer::new(self.output);
         let outcome = self.run_command(words, &mut printer, console);
         if printer.needs_login {
-            console.advise(&self.hints.login(&mut self.session));
+            console.advise(&self.hints.login(&mut self.session, console));
         }
         if let Some(finder) = &self.finder
             && let Some(hint) = hints::attribute_of_other_tool(words, finder, &self.session)
