@@ -4,7 +4,7 @@
 use cryptoki_sys::*;
 use kmu_hsm::WrapMechanism;
 use kmu_hsm::crypto::cipher::{CipherScheme, Direction};
-use kmu_hsm::crypto::wrap::{Hash, Mechanism as Wrapping};
+use kmu_hsm::crypto::wrap::{DEFAULT_IV, Hash, Mechanism as Wrapping};
 
 use super::error::{Error, Result};
 use super::mechanisms::{CipherMode, Mechanism, WrapMethod};
@@ -14,9 +14,6 @@ use super::token::Token;
 
 /// The length of an AES-GCM IV, in bytes.
 const GCM_IV_LENGTH: usize = 12;
-
-/// The default IV of AES key wrap (RFC 3394).
-const DEFAULT_IV: [u8; 8] = [0xa6; 8];
 
 /// Converts a mechanism and its parameter to a cipher scheme. `row` is the mechanism's entry in the
 /// table of supported mechanisms.

@@ -8,7 +8,7 @@ use super::{key_flags, output_file};
 use crate::files::write_file::{NewFile, Readers, is_same_file};
 use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
 use kmu_cluster_setup::run::journal::Difference;
-use kmu_hsm::crypto::wrap::{Hash, Mechanism};
+use kmu_hsm::crypto::wrap::{DEFAULT_IV, Hash, Mechanism};
 use kmu_hsm::key::Class;
 use kmu_hsm::settings::{Firmware, Vendor};
 use kmu_hsm::{WrapKey, WrapMechanism, WrappedKey};
@@ -188,9 +188,6 @@ pub fn check_mechanism(context: &Context<'_>, is_given: bool) -> Result<(), Usag
 
 /// Notes an IV that AWS's Client SDK 3 has refused since version 3.1.0.
 pub fn note_custom_iv(context: &mut Context<'_>, how: &WrapMechanism) {
-    /// The default IV of AES key wrap (RFC 3394, section 2.2.3.1).
-    const DEFAULT_IV: [u8; 8] = [0xa6; 8];
-
     let Some(iv) = &how.initialization_vector else { return };
     let is_refused = match how.mechanism {
         Mechanism::AesKeyWrapPadPkcs5 | Mechanism::NistAesWrapNoPad => *iv != DEFAULT_IV,

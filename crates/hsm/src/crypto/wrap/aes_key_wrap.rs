@@ -8,7 +8,7 @@ use cipher::block_padding::{Padding, Pkcs7};
 use zeroize::Zeroizing;
 
 /// The default initial value (RFC 3394, section 2.2.3.1).
-const DEFAULT_IV: [u8; 8] = [0xa6; 8];
+pub const DEFAULT_IV: [u8; 8] = [0xa6; 8];
 
 /// The block size for PKCS#5 padding in bytes: half an AES block.
 const PADDED_BLOCK: usize = 8;

@@ -19,6 +19,8 @@ mod tests;
 #[cfg(test)]
 mod vector_tests;
 
+#[doc(hidden)]
+pub use aes_key_wrap::DEFAULT_IV;
 pub(crate) use gcm::GENERATED_IV_LENGTH;
 pub use mechanism::{Hash, Mechanism};
 
