@@ -73,7 +73,7 @@ fn owner_tells_an_own_key_from_a_shared_one() {
 #[test]
 fn own_name_means_oneself_even_if_another_node_has_a_namesake() {
     let scratch = Scratch::new();
-    let recreate = "loginHSM CO admin admin_pwd\nserver 1\ndeleteUser CU trent\ny\n\
+    let recreate = "loginHSM CO admin admin_pwd\nserver 1\ndeleteUser CU trent\n\
                     createUser CU trent example_pwd\ny\n";
     scratch.run(&["--strict", "cloudhsm_mgmt_util"], recreate).succeeded();
 

@@ -13,25 +13,36 @@ const KEYS: [(&str, &str, &[&str]); 3] = [
     ("USER/@key", "genSymKey -t 31 -s 16", &["secret"]),
 ];
 
-/// Lines in which `KEY` is a key, and whether they may delete or rename it.
-type Uses = &'static [(&'static str, bool)];
+/// A command that takes a key.
+struct Use {
+    /// The command and its answers, with `KEY` in place of the key.
+    lines: &'static str,
+    /// The classes of key that a name without a class selects.
+    implied: &'static [&'static str],
+    /// Whether the key may lose its name.
+    ends_name: bool,
+}
 
-const KEY_MGMT_UTIL: Uses = &[
-    ("sign -f message -k KEY -m 17 -out signature", false),
-    ("wrapKey -k KEY -w 4 -m 4 -out wrapped", false),
-    ("exportPubKey -k KEY -out public.pem", false),
-    ("getKeyInfo -k KEY", false),
-    ("findSingleKey -k KEY", false),
-    ("deleteKey -k KEY", true),
+const fn keeping(lines: &'static str, implied: &'static [&'static str]) -> Use {
+    Use { lines, implied, ends_name: false }
+}
+
+const KEY_MGMT_UTIL: &[Use] = &[
+    keeping("sign -f message -k KEY -m 17 -out signature", &["private"]),
+    keeping("wrapKey -k KEY -w 4 -m 4 -out wrapped", &["private", "secret"]),
+    keeping("exportPubKey -k KEY -out public.pem", &["public"]),
+    keeping("getKeyInfo -k KEY", &["secret"]),
+    keeping("findSingleKey -k KEY", &["secret"]),
+    Use { lines: "deleteKey -k KEY", implied: &["secret"], ends_name: true },
 ];
 
 /// `I` ignores a failure. If there is none, it is an unknown command.
-const MGMT_UTIL: Uses = &[
-    ("getKeyInfo KEY\nI\nI\nI", false),
-    ("getAttribute KEY 3\nI\nI\nI", false),
-    ("shareKey KEY 6 1\ny\nI\nI\nI", false),
-    ("server 1\nsyncKey KEY 2\nexit", false),
-    ("setAttribute KEY 3 renamed\ny\nI\nI\nI", true),
+const MGMT_UTIL: &[Use] = &[
+    keeping("getKeyInfo KEY\nI\nI\nI", &["secret"]),
+    keeping("getAttribute KEY 3\nI\nI\nI", &["secret"]),
+    keeping("shareKey KEY 6 1\ny\nI\nI\nI", &["private", "secret"]),
+    keeping("server 1\nsyncKey KEY 2\nexit", &["secret"]),
+    Use { lines: "setAttribute KEY 3 renamed\ny\nI\nI\nI", implied: &["secret"], ends_name: true },
 ];
 
 const FAULTS: [&str; 5] = [
@@ -123,20 +134,20 @@ fn session(
     };
 
     let (mut named, mut numbered) = (login.clone(), login);
-    let mut has_changed_a_key = false;
+    let mut has_ended_a_name = false;
     for _ in 0..10 {
-        let (lines, changes_key) = *rng.pick(uses);
+        let Use { lines, implied, ends_name } = *rng.pick(uses);
         // Leave enough keys for the later sessions.
-        if changes_key && has_changed_a_key {
+        if ends_name && has_ended_a_name {
             continue;
         }
 
         let index = rng.below(keys.len() as u64) as usize;
-        named += &(lines.replace("KEY", &name(&keys[index], user, rng)) + "\n");
+        named += &(lines.replace("KEY", &name(&keys[index], user, implied, rng)) + "\n");
         numbered += &(lines.replace("KEY", &keys[index].handle.to_string()) + "\n");
-        if changes_key {
+        if ends_name {
             keys.remove(index);
-            has_changed_a_key = true;
+            has_ended_a_name = true;
         }
     }
 
@@ -145,10 +156,9 @@ fn session(
 }
 
 /// Picks one of the ways in which `user` can name `key`.
-fn name(key: &Key, user: &str, rng: &mut Rng) -> String {
+fn name(key: &Key, user: &str, implied: &[&str], rng: &mut Rng) -> String {
     let Key { owner, class, label, .. } = key;
-    // Only a pair needs the class.
-    let class = if *class == "secret" && rng.one_in(2) { "" } else { class };
+    let class = if implied.contains(class) && rng.one_in(2) { "" } else { class };
     if *owner == user && rng.one_in(2) {
         return format!("{class}@{label}");
     }
