@@ -9,7 +9,8 @@ pub fn decode(text: &str) -> Option<Vec<u8>> {
     Base64::decode_vec(&digits).ok()
 }
 
-/// Whether a `file` is lines of Base64. Prose and hexadecimal digits may decode too, but don't count.
+/// Whether a `file` consists of lines of Base64. Prose and hexadecimal digits may happen to decode,
+/// but don't count.
 pub fn is_encoded(file: &[u8]) -> bool {
     let text = utf8(file);
     let Ok(text) = std::str::from_utf8(&text) else { return false };

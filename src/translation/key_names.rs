@@ -8,7 +8,7 @@ use super::line::substitutions;
 use super::word::ShellWord;
 use crate::tools::key_name::KeyName;
 
-/// Where the shell itself may use `@`: in backticks, a subscript, `$@` or an operator like `${X@Q}`.
+/// Where the shell itself may use `@`: backticks, a subscript, `$@`, or an operator as in `${X@Q}`.
 static SHELL_SYNTAX: LazyLock<Result<Regex, regex::Error>> =
     LazyLock::new(|| Regex::new(r"`[^`]*`|\[[^\]]*\]|\$\{?@|@[A-Za-z]\}"));
 

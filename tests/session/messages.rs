@@ -41,7 +41,8 @@ fn strict_mode_reports_which_line_of_a_script_failed() {
     // `deleteKey` is on line 6, because line numbers count the blank line and the `1` that answers
     // the `setAttribute` prompt.
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\nsetAttribute -o 7 -a 1\n1\n\n");
-    let advice = "kmu: line 6: there is no such key, or it isn't shared with you; findKey lists the handles\n";
+    let advice = "kmu: line 6: there is no such key, or it isn't shared with you; findKey lists \
+                  the handles\n";
     let message = "kmu: stopping because line 6 failed (--strict): deleteKey: 0xa8 (HSM Error: Invalid \
                    object handle is passed to this operation)\n";
     let finished =

@@ -156,8 +156,8 @@ impl ShellConsole {
         if is_test && !self.is_misplaced_test && has_stored_cluster() && !journal::is_kept() {
             self.is_misplaced_test = true;
             self.warn(
-                "the options of a # kmu: line are ignored here, and the commands run on your stored \
-                 cluster; to run a golden test safely, use kmu test",
+                "the options of a # kmu: line are ignored here, and the commands run on your \
+                 stored cluster; to run a golden test safely, use kmu test",
             );
         }
     }

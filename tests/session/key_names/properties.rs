@@ -1,4 +1,4 @@
-//! In both tools, a name and its handle give the same output, audit log and keys, also under faults.
+//! In both tools, a name and its handle give the same output, audit log and keys, even with faults.
 
 use crate::support::Scratch;
 use crate::support::rng::{Rng, repetitions};

@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 use super::{record, replayed};
 use crate::support::{Finished, LOGIN, Scratch};
 
-const CAUSE: &str = "-k @old: you have no key with this label (for another user's key, use OWNER/@LABEL); $ keys lists your keys";
+const CAUSE: &str = "-k @old: you have no key with this label (for another user's key, use \
+                     OWNER/@LABEL); $ keys lists your keys";
 
 /// Creates s.txt, whose last command names a key that has been renamed.
 fn with_renamed_key() -> Scratch {

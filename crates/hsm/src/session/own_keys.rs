@@ -28,7 +28,7 @@ impl Session {
     }
 
     /// Lists the keys that have this `label` and belong to the user named `owner`, oldest first.
-    /// The logged-in user needn't have access to them, so only the unencrypted columns are returned.
+    /// Only the unencrypted columns are returned, because the user may lack access to the keys.
     ///
     /// Requires a login of any type, and otherwise fails with the same code as a request would.
     #[doc(hidden)]

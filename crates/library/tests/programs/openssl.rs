@@ -309,8 +309,8 @@ fn wrap_keys() {
     let no_pad = mechanism(0x8000_2109, &mut nothing);
     assert_eq!(library.wrap(session, no_pad, wrapping, private), Err(CKR_KEY_SIZE_RANGE));
 
-    // Wrap it with `PKCS5_PAD` and `ZERO_PAD`. OpenSSL must be able to unwrap and parse it, whatever
-    // padding was added.
+    // Wrap it with `PKCS5_PAD` and `ZERO_PAD`. OpenSSL must be able to unwrap and parse it,
+    // whatever padding was added.
     for number in [0x8000_210a, 0x8000_216f] {
         let mechanism = mechanism(number, &mut nothing);
         let wrapped = library.wrap(session, mechanism, wrapping, private).unwrap();

@@ -18,7 +18,7 @@ pub static COMMAND: Command = Command {
     questions: &[Question::Confirmation],
     ..Command::new("shareKey", &[KEY, RECIPIENT, SHARES], |context, words| {
         let Ok(handle) = words[0].parse().map(Handle) else {
-            // The HSM's refusal reads like `INVALID_INPUT`, so a malformed name must not print that.
+            // A malformed name must not print `INVALID_INPUT`, because the HSM's refusal does.
             let is_name = context.persona == Persona::Kmu && words[0].contains(['@', '/']);
             return context.reject(if is_name { UNRESOLVED } else { INVALID_INPUT });
         };
