@@ -83,7 +83,10 @@ int main(int count, char **arguments) {
     for (int at = 0; at < 3; at++) {
         CK_MECHANISM mechanism = {ways[at], NULL, 0};
         wrap_and_unwrap(session, mechanism, key, key, payload, 0);
-        wrap_and_unwrap(session, mechanism, key, key, pair[1], 1);
+        /* Few RSA private keys fill whole blocks, so they need a mechanism that pads. */
+        if (ways[at] != CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD) {
+            wrap_and_unwrap(session, mechanism, key, key, pair[1], 1);
+        }
     }
     /* The length query, the wrap and the unwrap all share one parameter structure. */
     CK_BYTE vector[12] = {0};
