@@ -305,12 +305,13 @@ fn wrap_keys() {
         back(mechanism, private, &wrapped);
     }
 
-    // `NO_PAD` refuses the private key, whose length isn't a multiple of 8 bytes.
+    // `NO_PAD` refuses a P-256 private key, which has 138 bytes. An RSA key's length varies.
+    let unaligned = library.make_pair(session).unwrap();
     let no_pad = mechanism(0x8000_2109, &mut nothing);
-    assert_eq!(library.wrap(session, no_pad, wrapping, private), Err(CKR_KEY_SIZE_RANGE));
+    assert_eq!(library.wrap(session, no_pad, wrapping, unaligned), Err(CKR_KEY_SIZE_RANGE));
 
-    // Wrap it with `PKCS5_PAD` and `ZERO_PAD`. OpenSSL must be able to unwrap and parse it,
-    // whatever padding was added.
+    // Wrap the RSA private key with `PKCS5_PAD` and `ZERO_PAD`. OpenSSL must be able to unwrap and
+    // parse it, whatever padding was added.
     for number in [0x8000_210a, 0x8000_216f] {
         let mechanism = mechanism(number, &mut nothing);
         let wrapped = library.wrap(session, mechanism, wrapping, private).unwrap();
