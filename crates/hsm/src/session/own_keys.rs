@@ -45,9 +45,10 @@ impl Session {
                 return Ok(Vec::new());
             };
 
+            // Search by label alone. Given the owner too, PostgreSQL may read all the owner's keys.
             let filter = KeyFilter { label: Some(label.to_owned()), ..KeyFilter::default() };
-            let search = KeySearch { filter, owner: Some(user.id), ..KeySearch::default() };
-            Ok(self.matching_rows(&search)?.into_iter().map(|(row, _)| row.index).collect())
+            let labeled = self.matching_rows(&KeySearch::from(&filter))?.into_iter();
+            Ok(labeled.map(|(row, _)| row.index).filter(|index| index.owner == user.id).collect())
         })
     }
 
