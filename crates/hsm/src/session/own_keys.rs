@@ -37,7 +37,7 @@ impl Session {
         Answer::of(|| {
             self.verified_login()?;
 
-            // Nodes can have different users of one name, so prefer the one that could log in here.
+            // A name can mean different users on different nodes, so prefer this session's node.
             let rows = self.state().read().user_rows()?;
             let mut users = known_to(&rows, Some(self.nodes().session_node()));
             users.extend(known_to(&rows, None));
@@ -47,7 +47,7 @@ impl Session {
 
             // Search by label alone. Given the owner too, PostgreSQL may read all the owner's keys.
             let filter = KeyFilter { label: Some(label.to_owned()), ..KeyFilter::default() };
-            let labeled = self.matching_rows(&KeySearch::from(&filter))?.into_iter();
+            let labeled = self.matching_rows(&filter)?.into_iter();
             Ok(labeled.map(|(row, _)| row.index).filter(|index| index.owner == user.id).collect())
         })
     }
@@ -62,7 +62,7 @@ impl Session {
 
         let filter = KeyFilter { label: label.map(str::to_owned), ..owned_or_shared(login.user) };
         let mut keys = Vec::new();
-        for (row, persistence) in self.matching_rows(&KeySearch::from(&filter))? {
+        for (row, persistence) in self.matching_rows(&filter)? {
             // A damaged key is still listed, with only its unencrypted columns.
             let key = open_row(&row, persistence, &login.cluster_key).ok().map(|open| open.key);
             keys.push(OwnKey { index: row.index, key });
@@ -81,11 +81,11 @@ impl Session {
     }
 
     /// Reads the matching token keys and this session's matching keys, oldest first.
-    fn matching_rows(&self, search: &KeySearch) -> Outcome<Vec<(KeyRow, Persistence)>> {
+    fn matching_rows(&self, filter: &KeyFilter) -> Outcome<Vec<(KeyRow, Persistence)>> {
         let nodes = self.nodes();
         let mut rows = Vec::new();
         for persistence in [Persistence::Session, Persistence::Token] {
-            for row in self.store(persistence).read().rows_of_keys(search)? {
+            for row in self.store(persistence).read().rows_of_keys(&KeySearch::from(filter))? {
                 // A session key doesn't survive the loss of its node, but its row stays in the
                 // store until the next request. Leave such keys out.
                 if !persistence.is_token() && nodes.have_lost(placement(&row.index, persistence)) {
