@@ -7,7 +7,7 @@ use kmu_hsm::Session;
 use kmu_hsm::names::{Handle, KEY_ENCRYPTION_KEY, UserId};
 use kmu_hsm::return_code::ReturnCode;
 
-/// What an invalid handle means. The HSM answers a crypto user the same way in both cases.
+/// What an invalid handle means. A crypto user gets the same return code in both cases.
 pub const UNKNOWN_KEY: &str = "there is no such key, or it isn't shared with you";
 
 /// Returns true if `key` doesn't exist or is hidden from the logged-in user. The built-in wrapping

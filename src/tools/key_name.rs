@@ -110,7 +110,7 @@ impl<'a> KeyName<'a> {
         Some(Self { owner: None, class: Some(class), label })
     }
 
-    /// The handle and class of each key with this label and owner.
+    /// Returns the handle and class of each key with this label and owner.
     fn labeled_keys(self, session: &Session) -> Result<Vec<(Handle, Class)>, Status> {
         let indexes = match self.owner {
             Some(owner) => session.keys_labeled(owner, self.label).into_result()?,

@@ -30,7 +30,7 @@ pub fn reject_key_name(handle: &ShellWord) -> Result<(), String> {
     ))
 }
 
-/// Whether the shell word `written` has an `@` in its own text. No handle contains one.
+/// Whether the shell word `written` contains a literal `@`, which a handle never does.
 fn has_literal_at_sign(written: &str) -> bool {
     let mut text = written.to_owned();
     for substitution in substitutions(written) {

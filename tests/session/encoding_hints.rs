@@ -1,4 +1,4 @@
-//! A signature or a wrapped key in the wrong encoding gets a hint that a wrong one doesn't get.
+//! Hints for a signature or a wrapped key that is valid, but in the wrong encoding.
 
 use base64ct::{Base64, Encoding};
 use serde_json::Value;

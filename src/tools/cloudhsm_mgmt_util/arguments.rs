@@ -51,7 +51,7 @@ pub fn invalid_values(
     let mut errors = Vec::new();
     for (at, Parameter { name, kind, .. }) in command.values(words) {
         let Some(rule) = unmet_rule(*kind, &words[at], server_count, persona) else { continue };
-        // Don't echo a word that could be a misplaced password.
+        // Don't echo a word that could be a misplaced password, or `user:password`.
         let is_safe = secrecy[at] == Secrecy::Plain && !words[at].contains(':');
         let shown_value = if is_safe { words[at].as_str() } else { "" };
         let subject = format!("{name} {shown_value}");

@@ -32,8 +32,8 @@ pub fn with_handles(
     Ok(resolved)
 }
 
-/// Looks up `name` with the login of the first server that has one, among those that get the
-/// command. They all get the same handle, even if the command changes the key's label.
+/// Resolves `name` on the first of the command's servers that has a login. Every server then gets
+/// the same handle, even if the command changes the key's label.
 fn resolve(name: KeyName<'_>, classes: &[Class], servers: &Servers) -> Result<Handle, String> {
     for number in servers.numbers() {
         let status = match name.resolve(&servers.list[number].session, classes) {

@@ -252,7 +252,7 @@ fn json_junit_and_annotations_name_the_line_of_the_script() {
 }
 
 #[test]
-fn junit_text_starts_with_the_reason_that_the_message_has() {
+fn junit_text_starts_with_the_failure_message() {
     let scratch = suite(ROOT);
     bless(&scratch);
     let cases = [

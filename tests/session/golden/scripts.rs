@@ -250,7 +250,7 @@ fn seed_is_1_unless_the_script_sets_it() {
 }
 
 #[test]
-fn expected_refusal_stays_about_the_named_key() {
+fn expected_refusal_follows_the_named_key_when_handles_shift() {
     let script = |setup: &str, name: &str| {
         suite(format!(
             "# kmu: --login\n{setup}\n# kmu:\nloginHSM -u CU -s bob -p example_pwd\n\

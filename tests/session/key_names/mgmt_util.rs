@@ -48,7 +48,7 @@ fn every_command_that_takes_a_handle_takes_a_name() {
 }
 
 #[test]
-fn unresolved_name_fails_before_the_question_and_unlike_a_refusal() {
+fn unresolved_name_fails_with_its_own_error_before_the_confirmation() {
     let scratch = with_keys();
     let before = scratch.run(&["cluster", "keys"], "").succeeded();
     for (login, name, reason) in [
@@ -70,7 +70,7 @@ fn unresolved_name_fails_before_the_question_and_unlike_a_refusal() {
 }
 
 #[test]
-fn malformed_name_is_unlike_a_refusal_too() {
+fn malformed_name_does_not_print_the_hsms_error() {
     let scratch = with_keys();
     let share = |name: &str| run(&scratch, &format!("{OWNER}\nshareKey {name} 4 1\ny")).stdout();
     assert!(share("public@release").contains("Invalid input"));
@@ -92,7 +92,7 @@ fn only_share_key_picks_the_private_key_of_a_pair() {
 }
 
 #[test]
-fn name_is_resolved_with_the_login_of_a_server_that_gets_the_command() {
+fn name_is_resolved_on_the_first_server_with_a_login() {
     let scratch = with_keys();
     let [named, numbered] = ["@env:prod", "8"].map(|key| {
         let script = format!(

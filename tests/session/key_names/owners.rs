@@ -32,7 +32,7 @@ fn hsm_refuses_a_named_key_until_it_is_shared() {
 }
 
 #[test]
-fn unresolved_name_is_no_refusal_and_its_hint_names_no_owner() {
+fn unresolved_name_prints_no_return_code_and_suggests_no_owner() {
     let scratch = with_two_owners();
     for (name, reason) in [
         ("@release", "you have no key with this label (for another user's key, use OWNER/@LABEL)"),
@@ -57,7 +57,7 @@ fn unresolved_name_is_no_refusal_and_its_hint_names_no_owner() {
 }
 
 #[test]
-fn owner_tells_an_own_key_from_a_shared_one() {
+fn owner_distinguishes_the_users_key_from_a_shared_one() {
     let scratch = with_two_owners();
     run(&scratch, BOB, "genSymKey -t 31 -s 32 -l kek -u 3").succeeded();
 
@@ -71,7 +71,7 @@ fn owner_tells_an_own_key_from_a_shared_one() {
 }
 
 #[test]
-fn own_name_means_oneself_even_if_another_node_has_a_namesake() {
+fn owner_is_resolved_on_the_sessions_node() {
     let scratch = Scratch::new();
     let recreate = "loginHSM CO admin admin_pwd\nserver 1\ndeleteUser CU trent\n\
                     createUser CU trent example_pwd\ny\n";
@@ -104,7 +104,7 @@ fn any_user_of_a_cluster_file_can_be_named() {
 }
 
 #[test]
-fn search_by_label_says_so_if_a_name_finds_nothing() {
+fn search_by_label_warns_if_a_key_name_finds_nothing() {
     let scratch = with_two_owners();
     scratch.as_user(&["--strict"], "genSymKey -t 31 -s 16 -l @odd");
     for search in ["$ keys", "findKey -l"] {

@@ -19,12 +19,12 @@ struct Use {
     lines: &'static str,
     /// The classes of key that a name without a class selects.
     implied: &'static [&'static str],
-    /// Whether the key may lose its name.
-    ends_name: bool,
+    /// Whether the command may delete or rename the key, which removes it from the candidates.
+    removes_key: bool,
 }
 
 const fn keeping(lines: &'static str, implied: &'static [&'static str]) -> Use {
-    Use { lines, implied, ends_name: false }
+    Use { lines, implied, removes_key: false }
 }
 
 const KEY_MGMT_UTIL: &[Use] = &[
@@ -33,7 +33,7 @@ const KEY_MGMT_UTIL: &[Use] = &[
     keeping("exportPubKey -k KEY -out public.pem", &["public"]),
     keeping("getKeyInfo -k KEY", &["secret"]),
     keeping("findSingleKey -k KEY", &["secret"]),
-    Use { lines: "deleteKey -k KEY", implied: &["secret"], ends_name: true },
+    Use { lines: "deleteKey -k KEY", implied: &["secret"], removes_key: true },
 ];
 
 /// `I` ignores a failure. If there is none, it is an unknown command.
@@ -42,7 +42,11 @@ const MGMT_UTIL: &[Use] = &[
     keeping("getAttribute KEY 3\nI\nI\nI", &["secret"]),
     keeping("shareKey KEY 6 1\ny\nI\nI\nI", &["private", "secret"]),
     keeping("server 1\nsyncKey KEY 2\nexit", &["secret"]),
-    Use { lines: "setAttribute KEY 3 renamed\ny\nI\nI\nI", implied: &["secret"], ends_name: true },
+    Use {
+        lines: "setAttribute KEY 3 renamed\ny\nI\nI\nI",
+        implied: &["secret"],
+        removes_key: true,
+    },
 ];
 
 const FAULTS: [&str; 5] = [
@@ -94,10 +98,10 @@ fn name_and_handle_are_interchangeable() {
         all_output += &named.concat();
     }
 
-    for sign_of_life in
+    for expected in
         ["returned: 0x00", "0xa8", "Owned by user", "shareKey success", "0xbb", "Key Handle : 1"]
     {
-        assert!(all_output.contains(sign_of_life), "{sign_of_life}");
+        assert!(all_output.contains(expected), "{expected}");
     }
 }
 
@@ -134,20 +138,20 @@ fn session(
     };
 
     let (mut named, mut numbered) = (login.clone(), login);
-    let mut has_ended_a_name = false;
+    let mut has_removed_key = false;
     for _ in 0..10 {
-        let Use { lines, implied, ends_name } = *rng.pick(uses);
+        let Use { lines, implied, removes_key } = *rng.pick(uses);
         // Leave enough keys for the later sessions.
-        if ends_name && has_ended_a_name {
+        if removes_key && has_removed_key {
             continue;
         }
 
         let index = rng.below(keys.len() as u64) as usize;
         named += &(lines.replace("KEY", &name(&keys[index], user, implied, rng)) + "\n");
         numbered += &(lines.replace("KEY", &keys[index].handle.to_string()) + "\n");
-        if ends_name {
+        if removes_key {
             keys.remove(index);
-            has_ended_a_name = true;
+            has_removed_key = true;
         }
     }
 

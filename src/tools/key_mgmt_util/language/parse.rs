@@ -163,8 +163,8 @@ impl Parser<'_> {
     /// Parses `word` as the value of `flag`, and stores the value or records why it's invalid.
     fn read_value(&mut self, flag: &dyn AnyFlag, word: &str, vendor: Vendor) {
         let declaration = flag.declaration();
-        let resolved_label = self.resolve_label(declaration, word);
-        let parsed = match resolved_label {
+        let resolved_name = self.resolve_name(declaration, word);
+        let parsed = match resolved_name {
             Ok(Some(handle)) => flag.read(&handle.to_string()),
             Ok(None) => flag.read(word),
             // The label didn't select a key. Parse `@LABEL` as if it were a handle, so that
@@ -192,8 +192,8 @@ impl Parser<'_> {
             Err(rejection) => {
                 let reason = if let Rejection::UnreadableFile(file, _) = &rejection {
                     file.detail()
-                } else if let Err(label_error) = resolved_label {
-                    label_error
+                } else if let Err(name_error) = resolved_name {
+                    name_error
                 } else {
                     self.explain_rejection(declaration, word, vendor)
                 };
@@ -235,7 +235,7 @@ impl Parser<'_> {
 
     /// Resolves a key name to a handle. Returns `None` if `word` isn't a name, or if names aren't
     /// allowed.
-    fn resolve_label(&mut self, flag: &Declaration, word: &str) -> Result<Option<Handle>, String> {
+    fn resolve_name(&mut self, flag: &Declaration, word: &str) -> Result<Option<Handle>, String> {
         let Some(session) = self.session else { return Ok(None) };
         let Some(name) = flag.key_name(word) else { return Ok(None) };
 
