@@ -200,3 +200,28 @@ fn openssl_verifies_ecdsa_signature_after_conversion_to_der() {
     let verify = ["dgst", "-sha256", "-verify", "public.pem", "-signature", "signature", "message"];
     openssl(&directory, &verify);
 }
+
+#[test]
+fn hint_for_a_bare_rsa_digest_leads_to_the_signature_of_the_message() {
+    use kmu_hsm::crypto::signature::Hash;
+
+    let cluster = Cluster::new();
+    cluster.scratch.as_user(&["--strict"], "genRSAKeyPair -m 2048 -e 65537 -l rsa");
+    cluster.scratch.write("message", "hello");
+
+    for (name, hash) in [("sha256", Hash::Sha256), ("sha512", Hash::Sha512)] {
+        let sign =
+            format!("crypto sign rsa-pkcs --key-filter key-reference=7 --hash-function {name}");
+        let sign_digest = format!("{sign} --data-type digest --data-path digest");
+        cluster.scratch.write("digest", hash.of(b"hello"));
+        let hint = cluster.run(Some(OWNER), &sign_digest).stderr();
+
+        let prefix = hint.split(' ').skip_while(|word| *word != "bytes").nth(1).unwrap();
+        let mut digest_info = base16ct::lower::decode_vec(prefix).unwrap();
+        digest_info.extend(hash.of(b"hello"));
+        cluster.scratch.write("digest", digest_info);
+
+        let expected = cluster.succeed(OWNER, &format!("{sign} --data-path message"));
+        assert_eq!(cluster.succeed(OWNER, &sign_digest).text, expected.text);
+    }
+}

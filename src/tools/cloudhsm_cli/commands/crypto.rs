@@ -4,6 +4,7 @@ use super::hash_function::{HashFunction, Mgf};
 use super::prelude::*;
 use super::signed_data::{InputData, SignatureArgs, SignatureRequest};
 use super::whole_message::{ApprovalArgs, MlDsaOptions, WholeMessage};
+use crate::hexadecimal;
 use kmu_hsm::crypto::signed_hash::HashScheme;
 use kmu_hsm::{MessageScheme, SignatureScheme};
 
@@ -228,7 +229,14 @@ impl SignArgs {
         }
         // PKCS#1 expects the digest inside a `DigestInfo` structure.
         if scheme == HashScheme::Pkcs1 {
-            return Err(Failure::new("The data is not a DigestInfo of this hash function."));
+            let prefix = hexadecimal::encode(&scheme.signed(algorithm, b""));
+            return Err(Failure::with_advice(
+                "The data is not a DigestInfo of this hash function.",
+                format!(
+                    "rsa-pkcs takes a DigestInfo: the bytes {prefix} followed by the digest, both \
+                     in binary; or omit --data-type digest, and pass the file itself"
+                ),
+            ));
         }
         Err(Failure::new(format!(
             "A digest of this hash function has {digest_length} bytes, but the data has {}. \
