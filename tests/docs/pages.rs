@@ -31,6 +31,7 @@ pages! {
     faults: "docs/guides/faults.md" => "needs jq";
     golden_tests: "docs/guides/golden-tests.md";
     install: "docs/guides/install.md" => "needs openssl and jq";
+    large_files: "docs/guides/large-files.md" => "needs openssl and jq";
     migrating: "docs/guides/migrating.md" => "needs openssl and jq";
     own_scripts: "docs/guides/own-scripts.md" => "needs openssl";
     prompt: "docs/guides/prompt.md" => "needs openssl";
