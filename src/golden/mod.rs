@@ -11,6 +11,7 @@ mod options;
 mod run;
 mod script;
 mod verdict;
+mod warnings;
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -34,6 +35,10 @@ pub struct TestOptions {
     #[arg(long)]
     bless: bool,
 
+    /// Fail a test if AWS would refuse one of its commands
+    #[arg(long)]
+    deny_warnings: bool,
+
     /// Don't list the tests that pass
     #[arg(short, long)]
     quiet: bool,
@@ -48,6 +53,7 @@ impl TestOptions {
         ReportOptions {
             subcommand: Subcommand::Test,
             quiet: self.quiet,
+            deny_warnings: self.deny_warnings,
             junit: self.junit.clone(),
             ..ReportOptions::default()
         }
@@ -99,15 +105,15 @@ fn test_one(report: &mut Report, options: &TestOptions, start_dir: &Path) -> Res
     let new = golden_file::normalized(&transcript.text);
     let old = golden.read()?;
     if old.as_ref() == Some(&new) {
+        report.warnings = transcript.warnings.first_refusals();
         return Ok(Status::Same);
     }
 
-    // Warnings help to review a change. Once it is accepted, they would only be noise.
-    report.warnings = transcript.warnings;
+    report.warnings = transcript.warnings.all();
     let differences =
         diff::differences(old.as_deref().unwrap_or_default(), &new, &transcript.script_lines);
 
-    if options.bless {
+    if options.bless && !report.is_denied() {
         golden.write(&new)?;
         let action = if old.is_some() { "updated" } else { "created" };
         return Ok(Status::Blessed { summary: format!("{action} {golden}"), differences });

@@ -7,6 +7,7 @@ use super::files::TestFiles;
 use super::options::Header;
 use super::script::{Script, ScriptLine, Session};
 use super::verdict::{self, Stop};
+use super::warnings::Warnings;
 use crate::harness::faults::InjectedFaults;
 use crate::harness::script_runner::{FinishedLine, ScriptRunner, ScriptTool};
 use crate::harness::{Diagnostic, system_error};
@@ -23,12 +24,13 @@ use crate::tools::cloudhsm_mgmt_util::automatic_login;
 use crate::tools::cloudhsm_mgmt_util::servers::Servers;
 use crate::tools::cloudhsm_mgmt_util::tool::{CloudhsmMgmtUtil, asks_for_signed_file};
 use crate::tools::command_finder::{CommandFinder, ToolKind};
+use crate::tools::differences::{self, Scope};
 use crate::tools::environment_login::DEFAULT_USER;
 use crate::tools::greeting::DocumentedPasswords;
+use crate::tools::key_mgmt_util;
 use crate::tools::key_mgmt_util::output::OutputFormat;
 use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
 use crate::tools::start::sdk3_session;
-use crate::tools::{differences, key_mgmt_util};
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_cluster_setup::{Opened, Options, own, read_settings};
 
@@ -42,8 +44,7 @@ pub struct Transcript {
     line_count: usize,
     /// The line number in the script for each prompt and `$` line of `text`.
     pub script_lines: Vec<usize>,
-    /// kmu's warnings about the commands, for whoever reviews the transcript.
-    pub warnings: Vec<Diagnostic>,
+    pub warnings: Warnings,
 }
 
 /// Runs the `script`, which was read from the absolute `path`.
@@ -269,20 +270,12 @@ impl Test<'_> {
         let finished = self.record(runner, input, line.number)?;
         for &difference in &runner.shell.current_line().differences {
             let Some(known) = differences::find(key_mgmt_util::NAME, difference) else { continue };
-            let message = Diagnostic::at(line.number, known.text);
-            match difference {
-                Difference::EndlessWait => {
-                    let hint = String::from("-timeout takes a number of seconds; 0 means no limit");
-                    return Err(Stop::failure(message, vec![hint]));
-                }
-                Difference::Curve
-                | Difference::VerificationCurve
-                | Difference::LargeMessage
-                | Difference::CustomIv => {
-                    self.transcript.warnings.push(message);
-                }
-                // A test may rely on kmu's other differences.
-                _ => {}
+            if difference == Difference::EndlessWait {
+                let hint = String::from("-timeout takes a number of seconds; 0 means no limit");
+                return Err(Stop::failure(Diagnostic::at(line.number, known.text), vec![hint]));
+            }
+            if known.scope == Scope::Everywhere {
+                self.transcript.warnings.add_refusal(line.number, known);
             }
         }
 
@@ -290,12 +283,12 @@ impl Test<'_> {
         if runner.shell.current_line().has_empty_listing {
             let message = "$ keys found no key with this label, so the table is empty; if you \
                            expected keys, correct the label";
-            self.transcript.warnings.push(Diagnostic::at(line.number, message));
+            self.transcript.warnings.add_for_review(line.number, message);
         }
         // An expected usage error may still have an unexpected cause, such as a mistyped label.
         if line.marker.is_none() || finished.outcome == LineOutcome::Refused {
             for warning in runner.shell.explanation().reasons {
-                self.transcript.warnings.push(Diagnostic::at(line.number, warning));
+                self.transcript.warnings.add_for_review(line.number, &warning);
             }
         }
         Ok(finished.outcome)

@@ -12,6 +12,13 @@ pub struct Diagnostic {
     pub reason: String,
 }
 
+/// A diagnostic that doesn't fail its file by default.
+pub struct Warning {
+    pub diagnostic: Diagnostic,
+    /// Whether `--deny-warnings` makes it a failure.
+    pub is_deniable: bool,
+}
+
 impl Diagnostic {
     pub fn at(line: usize, reason: impl fmt::Display) -> Self {
         Self { line: Some(line), reason: reason.to_string() }

@@ -14,7 +14,7 @@ pub mod system_error;
 use std::io;
 use std::path::PathBuf;
 
-pub use diagnostic::Diagnostic;
+pub use diagnostic::{Diagnostic, Warning};
 pub use report::text::diff_texts;
 
 /// The result of a run, ordered from best to worst. Combining results takes the worst.

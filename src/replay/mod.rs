@@ -147,7 +147,7 @@ pub fn replay(
                 replay_one(&mut report, &start_dir, options, session).unwrap_or_else(Status::Error)
             }
             Action::Skip(warning) => {
-                report.warnings.push(warning);
+                report.add_warnings([warning]);
                 Status::Skipped
             }
             Action::Fail(error) => Status::Error(error),
@@ -167,13 +167,13 @@ fn replay_one(
     session: &SessionOptions,
 ) -> Result<Status, Diagnostic> {
     let recording = Recording::read(&report.file)?;
-    let add_cause = |diagnostic| hints::with_cause(diagnostic, &recording, &report.file);
+    let file = report.file.clone();
+    let add_cause = |diagnostic| hints::with_cause(diagnostic, &recording, &file);
     let plan = plan::read(&recording).map_err(add_cause)?;
-    report.warnings.clone_from(&plan.warnings);
+    report.add_warnings(plan.warnings.clone());
     if !plan.has_commands() {
-        report
-            .warnings
-            .push(Diagnostic::without_line("the recording has no commands, so it tests nothing"));
+        let warning = "the recording has no commands, so it tests nothing";
+        report.add_warnings([Diagnostic::without_line(warning)]);
     }
 
     let context = ReplayContext {
@@ -184,7 +184,7 @@ fn replay_one(
         allow_shell: options.allow_shell,
     };
     let playback = run::run(&plan, &context).map_err(add_cause)?;
-    report.warnings.extend(playback.warnings.iter().map(Diagnostic::without_line));
+    report.add_warnings(playback.warnings.iter().map(Diagnostic::without_line));
     report.add_faults(&playback.faults, &context.session);
     if options.verbose {
         report.session = playback.transcript(&plan);
@@ -201,7 +201,7 @@ fn replay_one(
     }
     if options.bless {
         let blessed = bless::bless(&recording, &plan, &playback, &context)?;
-        report.warnings.extend_from_slice(&blessed.warnings);
+        report.add_warnings(blessed.warnings.clone());
         // With `--deny-warnings`, any warning blocks the update.
         if report.is_denied() {
             return Ok(Status::Different(differences));

@@ -50,11 +50,11 @@ use console::{LineSource, PasswordSource, ShellConsole};
 use input::line::Line;
 use input::words::{Quoting, Word};
 use keys::KeysCommand;
-use kmu_cluster_setup::run::journal::{Argument, Difference};
+use kmu_cluster_setup::run::journal::{Argument, Difference, is_kept};
 use kmu_hsm::key::Key;
 use kmu_hsm::return_code::ReturnCode;
 use memory_io::MemoryIo;
-use presentation::{Input, Persona, Screen};
+use presentation::{Input, Persona, Screen, Verbosity};
 use recorder::{Header, Recorder};
 use signals::interrupt::Interrupts;
 use terminal::Terminal;
@@ -68,6 +68,8 @@ pub struct Shell {
     console: ShellConsole,
     options: ShellOptions,
     silent_command: Option<SilentCommand>,
+    /// The differences from AWS that this session has warned about.
+    reported_differences: Vec<Difference>,
 }
 
 /// A command that ran before the first prompt, such as an automatic login. Its output isn't
@@ -230,7 +232,13 @@ impl Shell {
     ) -> Self {
         let mut console = ShellConsole::new(source, sink, options.presentation, interrupts);
         console.allows_comments = options.strict;
-        Self { tool: Box::new(tool), console, options, silent_command: None }
+        Self {
+            tool: Box::new(tool),
+            console,
+            options,
+            silent_command: None,
+            reported_differences: Vec::new(),
+        }
     }
 
     /// Prints the greeting and the introduction, which precede the first prompt.
@@ -368,6 +376,7 @@ impl Shell {
         }
 
         let outcome = self.run_journaled(words, quoting);
+        self.warn_of_differences();
         if outcome == LineOutcome::Refused
             && let Some(hint) = inspect::program_hint(words)
         {
@@ -435,6 +444,25 @@ impl Shell {
     /// a script line or a `singlecmd` command, which may contain a password.
     fn print_unrecorded_notice(&mut self, notice: Notice<'_>) {
         self.console.print_unrecorded(&self.tool.notice(notice, self.options.presentation.format));
+    }
+
+    /// Warns if AWS would have refused the last command, once per kind of difference.
+    fn warn_of_differences(&mut self) {
+        let Presentation { persona, verbosity, .. } = self.options.presentation;
+        // A run has the warning in its report. A silent shell, as in a replay or a test, would
+        // collect the warning as a reason why the command failed.
+        if persona == Persona::RealTool || is_kept() || verbosity == Verbosity::Silent {
+            return;
+        }
+
+        for &difference in &self.console.line.differences {
+            if !self.reported_differences.contains(&difference)
+                && let Some(warning) = self.tool.warning_for(difference)
+            {
+                self.console.warn(warning);
+                self.reported_differences.push(difference);
+            }
+        }
     }
 
     fn warn_of_stop(&self, outcome: LineOutcome) {

@@ -145,6 +145,12 @@ pub trait Tool {
         Some(journal::arguments(words, self.secrecy(words), &files.collect::<Vec<_>>()))
     }
 
+    /// Returns the shell's warning about a `difference` that a command has noted, or `None` if only
+    /// `kmu run` reports it.
+    fn warning_for(&self, _difference: Difference) -> Option<&'static str> {
+        None
+    }
+
     /// Returns the name of the command that `name` refers to, allowing for typos. The
     /// implementation for `cloudhsm-cli` always returns `None`.
     fn nearest_command(&self, name: &str) -> Option<&'static str>;
@@ -308,7 +314,7 @@ pub trait Console {
     /// Records that `$ keys LABEL` found no key, for `kmu test`.
     fn note_empty_listing(&mut self) {}
 
-    /// Records how the real tool would have run the command differently, for `kmu test`.
+    /// Records how the real tool would have run the command differently.
     fn note_difference(&mut self, _difference: Difference) {}
 
     /// Keeps Ctrl-C from terminating the process until the command ends. The command must poll

@@ -90,16 +90,17 @@ fn every_kmu_environment_variable_is_documented() {
 
 #[test]
 fn compatibility_page_lists_the_differences_that_a_run_reports() {
-    use kmu::tools::differences::{DIFFERENCES, KnownDifference, Severity};
+    use kmu::tools::differences::{DIFFERENCES, KnownDifference, Scope, Severity};
 
     let page = COMPATIBILITY.replace('`', "");
     let (_, table) = page.split_once("| Kind | Message | Reported |\n|---|---|---|\n").unwrap();
     let rows: Vec<_> = table.lines().take_while(|line| line.starts_with('|')).collect();
     assert_eq!(rows.len(), DIFFERENCES.len());
 
-    for (row, KnownDifference { severity, text, .. }) in rows.iter().zip(&DIFFERENCES) {
+    for (row, KnownDifference { severity, scope, text, .. }) in rows.iter().zip(&DIFFERENCES) {
         let kind = if *severity == Severity::Warning { "warning" } else { "note" };
-        let expected = format!("| {kind} | {text} |");
+        let place = if *scope == Scope::Everywhere { "Everywhere" } else { "In a run" };
+        let expected = format!("| {kind} | {text} | {place}");
         assert!(row.starts_with(&expected), "the page should have:\n{expected}");
     }
 }

@@ -3,6 +3,7 @@
 
 mod accounts;
 mod audit_log;
+mod aws_refusals;
 mod bad_input;
 mod closed_pipe;
 mod cloudhsm_cli;

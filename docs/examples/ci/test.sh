@@ -20,4 +20,4 @@ echo "- the script survives the failure of any request"
 kmu sweep --deny-warnings -- "$@"
 
 echo "- the runbook gives the expected output"
-kmu test "$here/runbook.kmu"
+kmu test --deny-warnings "$here/runbook.kmu"

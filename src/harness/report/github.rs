@@ -14,12 +14,10 @@ use kmu_cluster_setup::own::directory;
 /// Returns one annotation per mismatched command, error and warning, in that order.
 pub fn annotations(report: &Report) -> Vec<String> {
     let file = file_property(report);
-    if let Status::GoldenMissing { reason, .. } = &report.status {
-        return vec![annotate_diagnostic("error", &file, reason)];
-    }
+    let is_new_test = matches!(report.status, Status::GoldenMissing { .. });
 
     let mut lines = Vec::new();
-    if report.status.outcome() == Outcome::Different {
+    if report.status.outcome() == Outcome::Different && !is_new_test {
         for difference in report.status.differences() {
             let heading = match difference.kind {
                 DifferenceKind::Output => "The output differs",
@@ -34,8 +32,10 @@ pub fn annotations(report: &Report) -> Vec<String> {
     if let Some(failure) = report.status.cause() {
         lines.push(annotate_diagnostic("error", &file, failure));
     }
-    let level = if report.is_denied() { "error" } else { "warning" };
-    lines.extend(report.warnings.iter().map(|warning| annotate_diagnostic(level, &file, warning)));
+    for warning in report.shown_warnings() {
+        let level = if report.denies(warning) { "error" } else { "warning" };
+        lines.push(annotate_diagnostic(level, &file, &warning.diagnostic));
+    }
     lines
 }
 

@@ -20,6 +20,7 @@ pub fn object(report: &Report) -> String {
         Status::Skipped => "skipped",
         Status::Error(_) => "error",
     };
+    let warnings = report.warnings.iter().map(|warning| &warning.diagnostic);
     let mut object = json!({
         "schema": 1,
         "file": report.name(),
@@ -27,7 +28,7 @@ pub fn object(report: &Report) -> String {
         "status": status,
         "differences": report.status.differences().iter().map(difference).collect::<Value>(),
         "errors": report.status.cause().into_iter().map(diagnostic).collect::<Value>(),
-        "warnings": report.warnings.iter().map(diagnostic).collect::<Value>(),
+        "warnings": warnings.map(diagnostic).collect::<Value>(),
         "hints": report.hints,
     });
     if let Status::Failed { output, .. } = &report.status

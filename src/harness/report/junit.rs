@@ -59,7 +59,7 @@ impl TestCase {
         let warnings: String = report
             .warnings
             .iter()
-            .map(|warning| format!("warning: {}\n", describe(warning)))
+            .map(|warning| format!("warning: {}\n", describe(&warning.diagnostic)))
             .collect();
 
         let outcome = match &report.status {
@@ -149,7 +149,7 @@ fn first_problem_line(report: &Report) -> Option<usize> {
             None => status.cause()?.line,
         },
         Status::Skipped if !report.is_denied() => None,
-        _ => report.warnings.iter().find_map(|warning| warning.line),
+        _ => report.warnings.iter().find_map(|warning| warning.diagnostic.line),
     }
 }
 

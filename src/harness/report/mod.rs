@@ -13,7 +13,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::faults::UntriggeredFaults;
-use super::{Diagnostic, Error, Outcome};
+use super::{Diagnostic, Error, Outcome, Warning};
 use crate::session_options::SessionOptions;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::{report_error, without_passwords};
@@ -88,7 +88,7 @@ impl ReportStyle {
 pub struct Report {
     pub file: PathBuf,
     pub status: Status,
-    pub warnings: Vec<Diagnostic>,
+    pub warnings: Vec<Warning>,
     pub hints: Vec<String>,
     /// The transcript of the replayed session. Empty unless `--verbose` was given.
     pub session: String,
@@ -112,23 +112,40 @@ impl Report {
         }
     }
 
+    /// Adds warnings that fail the file under `--deny-warnings`.
+    pub fn add_warnings(&mut self, diagnostics: impl IntoIterator<Item = Diagnostic>) {
+        for diagnostic in diagnostics {
+            self.warnings.push(Warning { diagnostic, is_deniable: true });
+        }
+    }
+
     /// Adds the warnings about faults that had no effect.
     pub fn add_faults(&mut self, faults: &UntriggeredFaults, session: &SessionOptions) {
-        self.warnings.extend_from_slice(&faults.warnings);
+        self.add_warnings(faults.warnings.clone());
         self.unused_faults = Some(faults.unused_options.clone());
 
         if let Some(file) = &session.faults
             && !file.exists()
         {
             let warning = format!("the faults file {} does not exist", file.display());
-            self.warnings.push(Diagnostic::without_line(warning));
+            self.add_warnings([Diagnostic::without_line(warning)]);
         }
     }
 
-    /// Returns true if the file has warnings and `--deny-warnings` was given. It then counts
-    /// as failed, and `--bless` doesn't update it.
+    /// Whether `--deny-warnings` fails the file. If so, `--bless` doesn't update it.
     pub fn is_denied(&self) -> bool {
-        self.denies_warnings && !self.warnings.is_empty()
+        self.warnings.iter().any(|warning| self.denies(warning))
+    }
+
+    fn denies(&self, warning: &Warning) -> bool {
+        self.denies_warnings && warning.is_deniable
+    }
+
+    /// The warnings for standard error and annotations. These omit the transcript of a test without
+    /// a golden file, so they also omit the warnings that only help to review it.
+    fn shown_warnings(&self) -> impl Iterator<Item = &Warning> {
+        let shows_diff = !matches!(self.status, Status::GoldenMissing { .. });
+        self.warnings.iter().filter(move |warning| shows_diff || warning.is_deniable)
     }
 
     /// Returns the file's path for display. A URL may have been passed as the path by mistake,
@@ -161,19 +178,18 @@ impl<'a> Reporter<'a> {
     /// Prints one file's result, and keeps it for the summary.
     pub fn add(&mut self, mut report: Report) -> io::Result<()> {
         let name = escape_controls(&report.name());
-        let diagnostics = match &report.status {
-            Status::Error(error) => report.warnings.iter().chain([error]).collect(),
-            // A test's warnings are shown only along with a diff.
-            Status::GoldenMissing { .. } => Vec::new(),
-            _ => Vec::from_iter(&report.warnings),
-        };
+        let mut diagnostics: Vec<_> =
+            report.shown_warnings().map(|warning| &warning.diagnostic).collect();
+        if let Status::Error(error) = &report.status {
+            diagnostics.push(error);
+        }
         for diagnostic in diagnostics {
             // Either "FILE, line 3: …" or "FILE: …".
             let separator = if diagnostic.line.is_some() { "," } else { ":" };
             report_error(&format_args!("{name}{separator} {diagnostic}"));
         }
 
-        let ReportOptions { style, quiet, .. } = *self.options;
+        let ReportOptions { subcommand, style, quiet, .. } = *self.options;
         let has_passed =
             matches!(report.status, Status::Same | Status::Skipped) && !report.is_denied();
         let printed = if quiet && has_passed {
@@ -181,7 +197,7 @@ impl<'a> Reporter<'a> {
         } else if style.is_json {
             json::object(&report)
         } else {
-            text::report(&report, style.text)
+            text::report(&report, subcommand, style.text)
         };
         self.print(&printed)?;
 

@@ -42,7 +42,7 @@ pub fn diff_texts(expected: &str, actual: &str) -> String {
 }
 
 /// Formats one file's transcript (with `--verbose`), differences and status line.
-pub fn report(report: &Report, style: TextStyle) -> String {
+pub fn report(report: &Report, subcommand: Subcommand, style: TextStyle) -> String {
     let mut text: String = report.session.lines().map(|line| printable(line) + "\n").collect();
     if !text.is_empty() {
         text.push('\n');
@@ -52,34 +52,47 @@ pub fn report(report: &Report, style: TextStyle) -> String {
     if !matches!(report.status, Status::GoldenMissing { .. } | Status::Error(_)) {
         text += &details(report, style);
     }
-    text + &status_line(report, style)
+    text + &status_line(report, subcommand, style)
 }
 
 /// Formats a line such as `ok    FILE`.
-fn status_line(report: &Report, style: TextStyle) -> String {
+fn status_line(report: &Report, subcommand: Subcommand, style: TextStyle) -> String {
     let name = escape_controls(&report.name());
-    let warnings = match report.warnings.len() {
-        1 => String::from("1 warning"),
-        number => format!("{number} warnings"),
-    };
-
     let reason = reason(&report.status);
+    let failure = || format!("FAIL  {name}: {}", failure_reason(report, subcommand));
+
     let (color, text) = match report.status {
         Status::Error(_) => (RED, format!("ERROR {name}")),
         Status::Different(_)
         | Status::Failed { .. }
         | Status::GoldenMissing { .. }
-        | Status::OtherOptions { .. } => {
-            let suffix = if report.is_denied() { format!(", {warnings}") } else { String::new() };
-            (RED, format!("FAIL  {name}: {reason}{suffix}"))
-        }
-        _ if report.is_denied() => (RED, format!("FAIL  {name}: {warnings} (--deny-warnings)")),
+        | Status::OtherOptions { .. } => (RED, failure()),
+        _ if report.is_denied() => (RED, failure()),
         Status::Same => (GREEN, format!("ok    {name}")),
         Status::Skipped => (YELLOW, format!("skip  {name}")),
         Status::Blessed { .. } => (YELLOW, format!("bless {name}: {reason}")),
         Status::Rewritten(_) => (YELLOW, format!("new   {name}: {reason}")),
     };
     colored_line(&text, color, style)
+}
+
+/// Like [`reason`], but also counts the warnings that `--deny-warnings` fails.
+fn failure_reason(report: &Report, subcommand: Subcommand) -> String {
+    let reason = reason(&report.status);
+    let warnings = match report.warnings.iter().filter(|warning| report.denies(warning)).count() {
+        0 => return reason,
+        1 => String::from("1 warning"),
+        number => format!("{number} warnings"),
+    };
+
+    if report.status.outcome() == Outcome::Same {
+        return format!("{warnings} (--deny-warnings)");
+    }
+    match subcommand {
+        // No advice follows a denied test, so only this line can say why it wasn't blessed.
+        Subcommand::Test => format!("{reason}, {warnings} (--deny-warnings)"),
+        Subcommand::Replay | Subcommand::Check => format!("{reason}, {warnings}"),
+    }
 }
 
 /// Formats a file's diffs or a failed command's output, followed by any hints.
@@ -231,6 +244,11 @@ pub fn summary(reports: &[Report], options: &ReportOptions) -> String {
 
     let mut files = Vec::new();
     for report in reports.iter().filter(|report| report.status.is_outdated()) {
+        // Only a change to the script or its input can fix a denied test.
+        if options.subcommand == Subcommand::Test && report.is_denied() {
+            continue;
+        }
+
         // Updating a test's file as a recording would ruin it.
         if options.subcommand != Subcommand::Test && test_files::is_test(&report.file) {
             text += &hint_lines(&test_files::advice(&report.file), TextStyle::PLAIN);
@@ -251,7 +269,7 @@ pub fn summary(reports: &[Report], options: &ReportOptions) -> String {
 fn failure_entry(report: &Report, subcommand: Subcommand) -> String {
     let name = escape_controls(&report.name());
     match subcommand {
-        Subcommand::Test => format!("  {name}: {}\n", reason(&report.status)),
+        Subcommand::Test => format!("  {name}: {}\n", failure_reason(report, subcommand)),
         Subcommand::Replay | Subcommand::Check => format!("  {name}\n"),
     }
 }
@@ -295,9 +313,10 @@ fn counts(reports: &[Report], subcommand: Subcommand) -> String {
             format!("{same} same, {different} different, {errors} not replayed"),
             vec![(rewritten, "rewritten"), (skipped, "skipped"), (denied, "failed with warnings")],
         ),
-        Subcommand::Test => {
-            (format!("{same} passed, {} failed", different + errors), vec![(rewritten, "blessed")])
-        }
+        Subcommand::Test => (
+            format!("{same} passed, {} failed", different + errors + denied),
+            vec![(rewritten, "blessed")],
+        ),
     };
     for (count, label) in optional_counts {
         if count > 0 {

@@ -71,7 +71,7 @@ fn run_and_compare(
     let recording = Recording::read(&report.file)?;
     let plan = plan::read(&recording)
         .map_err(|error| hints::with_cause(error, &recording, &report.file))?;
-    report.warnings.clone_from(&plan.warnings);
+    report.add_warnings(plan.warnings.clone());
 
     let wrong_tool = match (tool, plan.mgmt_util) {
         (ScriptTool::KeyMgmtUtil, Some(_)) => Some("add cloudhsm_mgmt_util after the file name"),

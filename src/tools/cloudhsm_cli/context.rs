@@ -8,12 +8,14 @@ use super::response::{CommandResult, Failure};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::input::secrets::MASK;
 use crate::shell::input::words::Word;
+use crate::shell::journal;
 use crate::shell::presentation::Persona;
 use crate::shell::tool::{Console, NoAnswer};
 use crate::tools::base64;
 use crate::tools::error_hints;
 use kmu_client::request;
 use kmu_cluster_setup::read_whole::read_whole;
+use kmu_cluster_setup::run::journal::Difference;
 use kmu_cluster_setup::{key_file, own};
 use kmu_hsm::crypto::asymmetric::PublicKey;
 use kmu_hsm::fault::Operation;
@@ -82,6 +84,11 @@ impl Context<'_> {
             self.console.warn(&format!("{second_name} is also invalid: {}", second_error.reason()));
         }
         Err(first_error)
+    }
+
+    /// Tells `kmu run` that this command may have failed on AWS.
+    pub fn note_difference(&self, difference: Difference) {
+        journal::note_difference(super::NAME, difference);
     }
 
     /// The name of the logged-in user, or an empty string if there is none.

@@ -8,7 +8,7 @@ use crate::shell::input::words::Word;
 use crate::shell::journal::note_difference;
 use crate::shell::tool::{Console, NoAnswer};
 use crate::tools::question::Question;
-use kmu_cluster_setup::run::journal::{self, Difference};
+use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, AttributeDump, Session};
@@ -75,13 +75,7 @@ impl Context<'_> {
         let _ = self.session.sync();
     }
 
-    /// Whether this may be part of `kmu run` or `kmu test`. Other sessions can skip the requests
-    /// that it takes to detect a difference.
-    pub(super) fn tracks_differences(&mut self) -> bool {
-        journal::is_kept() || self.console.recorder().is_some()
-    }
-
-    /// Tells `kmu run` and `kmu test` how the real tool would have run this command differently.
+    /// Tells the shell and `kmu run` how the real tool would have run this command differently.
     pub(super) fn note_difference(&mut self, difference: Difference) {
         note_difference(super::NAME, difference);
         self.console.note_difference(difference);

@@ -26,6 +26,7 @@ use crate::shell::presentation::Format;
 use crate::shell::tool::{AfterPrompt, Console, FileArgument, LineOutcome, Notice, Tool};
 use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::completion_source::CompletionSource;
+use crate::tools::differences::{self, Scope};
 use crate::tools::key_view;
 use crate::tools::passwords;
 use kmu_cluster_setup::run::journal::{Argument, Difference};
@@ -231,6 +232,11 @@ impl Tool for KeyMgmtUtil {
 
     fn journaled(&self, words: &[Word]) -> Option<Vec<Argument>> {
         Some(journal_arguments(words, self.secrecy(words)))
+    }
+
+    fn warning_for(&self, difference: Difference) -> Option<&'static str> {
+        let known = differences::find(super::NAME, difference)?;
+        (known.scope == Scope::Everywhere).then_some(known.text)
     }
 
     fn nearest_command(&self, name: &str) -> Option<&'static str> {

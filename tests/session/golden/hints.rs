@@ -23,7 +23,7 @@ fn unknown_option_leads_to_one_that_works() {
 
 #[test]
 fn other_unknown_options_get_no_tip() {
-    for unknown in ["-v", "--verbose", "--jobs", "--deny-warnings", "--stat"] {
+    for unknown in ["-v", "--verbose", "--jobs", "--exact", "--stat"] {
         let (status, printed) = test(&suite(ROOT), &[unknown]);
         assert!(status == 2 && !printed.contains("tip:"), "{printed}");
     }

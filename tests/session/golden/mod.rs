@@ -1,6 +1,7 @@
 //! `kmu test` passes only if each command succeeds or fails as its script says, and the transcript
 //! equals the golden file.
 
+mod deny_warnings;
 mod files;
 mod hints;
 mod properties;
@@ -65,7 +66,10 @@ fn snapshot(scratch: &Scratch) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
 #[test]
 fn example_suite_passes_and_covers_every_curve_and_flag() {
     let directory = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden");
-    assert_eq!(test(&Scratch::new(), &["--quiet", directory]), (0, String::new()));
+    assert_eq!(
+        test(&Scratch::new(), &["--quiet", "--deny-warnings", directory]),
+        (0, String::new())
+    );
 
     let mut used = String::new();
     for entry in std::fs::read_dir(directory).unwrap() {

@@ -111,7 +111,9 @@ fn only_a_curve_that_the_real_tool_refuses_gets_a_warning() {
             let warning = format!("line {line}: the real key_mgmt_util {verb} only on");
             assert!(warnings.contains(&warning), "{warnings}");
         }
-        assert_eq!(test(&scratch, &[]), (0, "ok    tests/a.kmu\n".into()));
+
+        let first_of_each_kind: String = warnings.split_inclusive('\n').take(2).collect();
+        assert_eq!(test(&scratch, &[]), (0, first_of_each_kind + "ok    tests/a.kmu\n"));
     }
 }
 

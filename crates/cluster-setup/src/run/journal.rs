@@ -197,6 +197,8 @@ pub enum Difference {
     LargeMessage,
     /// A key was wrapped or unwrapped with an IV that the real tool doesn't allow.
     CustomIv,
+    /// A generated RSA private key happened to have a length that can be wrapped without padding.
+    UnpaddedRsaWrap,
 }
 
 /// Whether this process uses the cluster of a run.

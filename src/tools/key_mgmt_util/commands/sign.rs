@@ -13,6 +13,9 @@ use kmu_hsm::{Answer, Status};
 /// The size in bytes of the largest file that AWS's tool signs or verifies.
 const MAX_AWS_MESSAGE_LENGTH: usize = 65_536;
 
+/// The OpenSSL NIDs of the curves that AWS's tool supports: prime256v1, secp256k1 and secp384r1.
+const AWS_CURVES: [u32; 3] = [415, 714, 715];
+
 /// `-f` for `sign`: the file that holds the message to sign. Unlike in `verify`, an unreadable file
 /// doesn't also cause the "Message file (-f) is missing." error.
 static SIGNED_MESSAGE: Flag<FileContent> = Flag::required(
@@ -135,29 +138,25 @@ fn run_sign(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
     let mechanism = Mechanism::from_number(arguments.required(&SIGNATURE_MECHANISM)?);
     let file = arguments.required(&OUTPUT)?;
     let key = arguments.required(&PRIVATE_KEY)?;
-    if let Err(status) = check_key_type_is_readable(context, key) {
-        return context.end(&Reply::Signed(status, file));
-    }
+    let curve = match read_key_type(context, key) {
+        Ok(curve) => curve,
+        Err(status) => return context.end(&Reply::Signed(status, file)),
+    };
 
     let answer = context.begin().sign(key, mechanism, &message.content);
     let mut status = answer.status;
     report_if_unreachable(context, status.code);
-    if status.code.is_success() && context.tracks_differences() {
-        note_differences(context, key);
+    if status.code.is_success() {
+        match curve {
+            CurveSupport::NotEc => {}
+            CurveSupport::Supported => context.note_difference(Difference::UnpaddedSignature),
+            CurveSupport::Unsupported => context.note_difference(Difference::Curve),
+        }
         note_if_too_large(context, &message);
     }
 
     output_file::write(&mut status, &file, answer.value, Readers::Unrestricted);
     context.end(&Reply::Signed(status, file))
-}
-
-/// Notes how the real tool's ECDSA signature would differ.
-fn note_differences(context: &mut Context<'_>, key: Handle) {
-    match curve_support(context, key) {
-        CurveSupport::NotEc => {}
-        CurveSupport::Supported => context.note_difference(Difference::UnpaddedSignature),
-        CurveSupport::Unsupported => context.note_difference(Difference::Curve),
-    }
 }
 
 fn note_if_too_large(context: &mut Context<'_>, message: &FileContent) {
@@ -174,39 +173,23 @@ enum CurveSupport {
     Unsupported,
 }
 
-/// Whether the real tool can sign and verify with the curve of this key.
-fn curve_support(context: &mut Context<'_>, handle: Handle) -> CurveSupport {
-    /// The OpenSSL NIDs of prime256v1, secp256k1 and secp384r1.
-    const AWS_CURVES: [u32; 3] = [415, 714, 715];
-
-    let nid = match context.session.begin_without_fault().describe_key(handle).value {
-        // For an EC key, `modulus_bits` identifies the curve.
-        Some(key) if key.key_type == KeyType::Ec => key.modulus_bits,
-        _ => return CurveSupport::NotEc,
-    };
-    if context.session.vendor() == Vendor::Aws && !AWS_CURVES.contains(&nid) {
-        CurveSupport::Unsupported
-    } else {
-        CurveSupport::Supported
-    }
-}
-
 fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let message = arguments.required(&VERIFIED_MESSAGE)?;
     let signature = arguments.required(&SIGNATURE)?;
     let mechanism = Mechanism::from_number(arguments.required(&VERIFY_MECHANISM)?);
     let key = arguments.required(&PUBLIC_KEY)?;
-    if let Err(status) = check_key_type_is_readable(context, key) {
-        return context.end(&Reply::Verified(Answer { status, value: None }));
-    }
+    let curve = match read_key_type(context, key) {
+        Ok(curve) => curve,
+        Err(status) => return context.end(&Reply::Verified(Answer { status, value: None })),
+    };
 
     let answer = context.begin().verify(key, mechanism, &message.content, &signature.content);
     report_if_unreachable(context, answer.status.code);
 
     // Note if the real tool couldn't have checked this signature.
     let was_checked = answer.value.is_some();
-    if was_checked && context.tracks_differences() {
-        if curve_support(context, key) == CurveSupport::Unsupported {
+    if was_checked {
+        if curve == CurveSupport::Unsupported {
             context.note_difference(Difference::VerificationCurve);
         }
         note_if_too_large(context, &message);
@@ -235,16 +218,25 @@ fn encoding_hint(verdict: Verdict) -> Option<&'static str> {
     }
 }
 
-/// Reads the key's type, as the real client does before it signs or verifies. Prints an error if
-/// the type can't be read.
-fn check_key_type_is_readable(context: &mut Context<'_>, key: Handle) -> Result<(), Status> {
+/// Reads the key's type, as the real client does before it signs or verifies, and returns whether
+/// that client supports the key's curve. Prints an error if the type can't be read.
+fn read_key_type(context: &mut Context<'_>, handle: Handle) -> Result<CurveSupport, Status> {
     let request = context.session.begin_without_fault();
-    let status = request.get_attribute(key, Attribute::KeyType.number()).status;
-    if status.code.is_success() {
-        return Ok(());
+    let status = request.get_attribute(handle, Attribute::KeyType.number()).status;
+    if !status.code.is_success() {
+        report_unreadable_key_type(context, status.code);
+        return Err(status);
     }
-    report_unreadable_key_type(context, status.code);
-    Err(status)
+
+    let nid = match request.describe_key(handle).value {
+        // For an EC key, `modulus_bits` identifies the curve.
+        Some(key) if key.key_type == KeyType::Ec => key.modulus_bits,
+        _ => return Ok(CurveSupport::NotEc),
+    };
+    if context.session.vendor() == Vendor::Aws && !AWS_CURVES.contains(&nid) {
+        return Ok(CurveSupport::Unsupported);
+    }
+    Ok(CurveSupport::Supported)
 }
 
 /// Prints the "get key type failed" error if `code` means that the cluster is unreachable. The real

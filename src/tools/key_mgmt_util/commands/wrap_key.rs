@@ -6,6 +6,7 @@ use std::path::Path;
 use super::prelude::*;
 use super::{key_flags, output_file};
 use crate::files::write_file::{NewFile, Readers, is_same_file};
+use crate::tools::differences::is_generated_rsa_private_key;
 use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::crypto::wrap::{DEFAULT_IV, Hash, Mechanism};
@@ -231,11 +232,16 @@ fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, 
         header: !arguments.has(&NO_HEADER),
     };
 
+    let needs_luck = depends_on_luck(context, &request);
     let answer = context.begin().wrap_key(&request);
     let mut status = answer.status;
     if let Some(wrapped) = &answer.value {
         context.console.note_wrapped_key(request.key);
         note_custom_iv(context, &request.how);
+        if needs_luck {
+            context.note_difference(Difference::UnpaddedRsaWrap);
+        }
+
         let outputs = outputs_for(wrapped, &key_file, iv_file.as_deref());
         if let Err((path, error)) = write_together(&outputs) {
             output_file::fail(&mut status, path, &error);
@@ -248,6 +254,16 @@ fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, 
     }
     let wrapped_length = answer.value.map_or(0, |wrapped| wrapped.length);
     context.end(&Reply::KeyWrapped(status, key_file, wrapped_length))
+}
+
+/// Whether `request` wraps a generated RSA private key without padding. Call this before the
+/// request, which may trigger a fault that makes the key unreadable.
+fn depends_on_luck(context: &mut Context<'_>, request: &WrapKey) -> bool {
+    if request.how.mechanism != Mechanism::NistAesWrapNoPad {
+        return false;
+    }
+    let key = context.session.begin_without_fault().describe_key(request.key).value;
+    key.is_some_and(|key| is_generated_rsa_private_key(&key))
 }
 
 /// Returns the path in `-iv_file`. Fails if it is needed but missing, or is `key_file` too.

@@ -5,6 +5,8 @@ use base64ct::{Base64, Encoding};
 use super::mechanism::{GcmArgs, OaepArgs, plain};
 use crate::tools::cloudhsm_cli::attributes::hexadecimal;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
+use crate::tools::differences::is_generated_rsa_private_key;
+use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::wrap::Mechanism;
 use kmu_hsm::key::{Class, Key};
@@ -139,6 +141,11 @@ impl WrapArgs {
             ));
         }
         let wrapped = answer.into_result()?;
+        if request.how.mechanism == Mechanism::NistAesWrapNoPad
+            && is_generated_rsa_private_key(&payload_key)
+        {
+            context.note_difference(Difference::UnpaddedRsaWrap);
+        }
 
         let wrapped_key_data = self.save_or_encode(context, &wrapped.file)?;
 
