@@ -12,6 +12,7 @@ pub mod new_key;
 mod replicate;
 pub mod requests;
 pub mod set_attribute;
+mod share_key;
 pub mod store_key;
 pub mod unwrap_key;
 pub mod unwrap_with_size;
