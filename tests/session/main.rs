@@ -55,6 +55,7 @@ mod replay;
 mod run_modes;
 mod seeded_state;
 mod setup_guides;
+mod sharing;
 mod size_limits;
 mod starting;
 mod sudo;

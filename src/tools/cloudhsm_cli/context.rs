@@ -1,5 +1,6 @@
 //! What a running command has access to: the connection, the console and files.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -141,6 +142,11 @@ impl Context<'_> {
     /// Lists the users on a single node: the one that `Connection::session` is connected to.
     pub fn users(&mut self) -> Result<Vec<User>, Failure> {
         Ok(self.connection.session().begin_without_fault().list_users().into_result()?)
+    }
+
+    /// Returns the names of the users who exist on at least one node, by ID.
+    pub fn users_on_any_node(&mut self) -> Result<BTreeMap<UserId, String>, Failure> {
+        Ok(self.connection.session().begin_without_fault().users_on_any_node().into_result()?)
     }
 
     /// Returns the IDs of these crypto users, in ascending order.

@@ -1,5 +1,7 @@
 //! A key as it appears in responses: its reference, users and attributes.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 
 use super::attributes::Attributes;
@@ -11,7 +13,6 @@ use kmu_hsm::key::Key;
 use kmu_hsm::names::{Handle, UserId};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::token::Service;
-use kmu_hsm::user::User;
 
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -53,7 +54,7 @@ pub struct OneKey {
 
 impl Context<'_> {
     pub fn describe(&mut self, handles: &[Handle]) -> Result<Vec<DescribedKey>, Failure> {
-        let users = self.users()?;
+        let users = self.users_on_any_node()?;
         let request = self.connection.session().begin_without_fault();
 
         let mut keys = Vec::new();
@@ -87,14 +88,17 @@ pub fn unless_deleted(answer: Answer<Key>) -> Result<Option<Key>, Failure> {
 }
 
 impl DescribedKey {
-    fn new(key: &Key, users: &[User], coverage: &'static str) -> Self {
+    fn new(key: &Key, users: &BTreeMap<UserId, String>, coverage: &'static str) -> Self {
         let coverage = if key.token { coverage } else { "session" };
+        let owner = users.get(&key.owner).map_or("", String::as_str);
+        // A key's sharing list keeps the IDs of deleted users.
+        let shared_with = key.shared_with.iter().filter_map(|id| users.get(id));
 
         Self {
             key_reference: reference(key.handle),
             key_info: KeyAccess {
-                key_owners: vec![KeyUser::new(key.owner, users)],
-                shared_users: key.shared_with.iter().map(|id| KeyUser::new(*id, users)).collect(),
+                key_owners: vec![KeyUser::new(owner)],
+                shared_users: shared_with.map(|name| KeyUser::new(name)).collect(),
                 key_quorum_values: KeyQuorumValues {
                     manage_key_quorum_value: key.m_value_for(Service::ManageKey),
                     use_key_quorum_value: key.m_value_for(Service::UseKey),
@@ -107,8 +111,7 @@ impl DescribedKey {
 }
 
 impl KeyUser {
-    fn new(id: UserId, users: &[User]) -> Self {
-        let name = users.iter().find(|user| user.id == id).map(|user| user.name.to_lowercase());
-        Self { username: name.unwrap_or_default(), key_coverage: "full" }
+    fn new(name: &str) -> Self {
+        Self { username: name.to_lowercase(), key_coverage: "full" }
     }
 }

@@ -9,11 +9,13 @@ use super::secrets;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
 use crate::shell::presentation::Persona;
+use crate::shell::tool::LineOutcome;
 use crate::tools::existence::{UNKNOWN_KEY, is_unknown_key, is_unknown_user};
 use crate::tools::key_name::KeyName;
 use kmu_hsm::Session;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 use kmu_hsm::names::{Handle, UserId};
+use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::{PASSWORD_LENGTH, UserType};
 
 /// A word that older versions of the real tool took after a password. It asks for no second factor,
@@ -60,12 +62,24 @@ pub fn invalid_values(
     errors
 }
 
-/// Returns a message for each key or user in `words` that doesn't exist.
-pub fn unknown(command: &Command, words: &[Word], session: &mut Session) -> Vec<String> {
+/// Returns a message for each key or user in `words` that doesn't exist. `outcome` is how the
+/// command failed.
+pub fn unknown(
+    command: &Command,
+    words: &[Word],
+    outcome: LineOutcome,
+    session: &mut Session,
+) -> Vec<String> {
+    let has_other_cause =
+        matches!(outcome, LineOutcome::Ran(code) if code != ReturnCode::UNKNOWN_USER);
+    let ends_with_zero = words.last().is_some_and(|word| word.as_str() == "0");
+
     let mut messages = Vec::new();
     for (at, Parameter { name, kind, .. }) in command.values(words) {
         let word = words[at].as_str();
         match kind {
+            // `shareKey KEY USER 0` accepts a deleted user.
+            ValueKind::OtherCryptoUser if has_other_cause && ends_with_zero => {}
             ValueKind::UserId | ValueKind::OtherCryptoUser => {
                 let Ok(id) = word.parse() else { continue };
                 // In `findAllKeys`, user ID 0 means all users.

@@ -182,7 +182,7 @@ impl CloudhsmMgmtUtil {
 
         // Look up keys and users on the selected server, or on the first one in global mode.
         if let Some(server) = self.servers.list.get_mut(self.servers.selected.unwrap_or(0)) {
-            warnings.extend(arguments::unknown(command, &words, &mut server.session));
+            warnings.extend(arguments::unknown(command, &words, outcome, &mut server.session));
         }
         for warning in &warnings {
             console.warn(warning);

@@ -14,6 +14,7 @@ mod prompt;
 mod quorum;
 mod quotes;
 mod replication;
+mod sharing;
 mod signatures;
 mod unhashed_signatures;
 mod users;

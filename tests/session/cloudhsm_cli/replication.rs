@@ -209,3 +209,29 @@ fn multiple_clusters_created_by_an_earlier_version_are_still_usable() {
                 --hash-function sha256 --data aGVsbG8= --cluster-id cluster-2";
     cluster.succeed(OWNER, sign);
 }
+
+#[test]
+fn user_who_was_deleted_on_every_node_does_not_stop_replication() {
+    let cluster = clusters();
+    let replicate =
+        |label| format!("key replicate --filter attr.label={label} {FROM_CLUSTER_1_TO} cluster-2");
+    let delete = "user delete --username trent --role crypto-user --cluster-id";
+    for label in ["early", "late"] {
+        cluster.aes_key(label, "sign=true --share-crypto-users alice trent --cluster-id cluster-1");
+    }
+    cluster.succeed(OWNER, &replicate("early"));
+
+    let on_one_node = "loginHSM CO admin admin_pwd\nserver 1\ndeleteUser CU trent\n";
+    cluster.scratch.run(&["--strict", "cloudhsm_mgmt_util"], on_one_node).succeeded();
+    assert!(cluster.fail(Some(OWNER), &replicate("late")).contains("only some HSMs"));
+
+    // The destination still has trent, who must not get the copy.
+    cluster.succeed(ADMIN, &format!("{delete} cluster-1"));
+    let copy = cluster.succeed(OWNER, &replicate("late")).json;
+    let expected = serde_json::json!([{"username": "alice", "key-coverage": "full"}]);
+    assert_eq!(copy["data"]["key"]["key-info"]["shared-users"], expected);
+
+    // A copy that lists the deleted user still counts as the same key.
+    cluster.succeed(ADMIN, &format!("{delete} cluster-2"));
+    cluster.succeed(OWNER, &replicate("early"));
+}

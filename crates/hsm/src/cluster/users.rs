@@ -4,10 +4,13 @@
 //! user has a key slot: a copy of the cluster key, encrypted under a key that Argon2id derives from
 //! the user's password. A password is correct if it decrypts the slot.
 
+use std::collections::BTreeMap;
+
 use rand_core::Rng;
 use sha2::{Digest, Sha256};
 
 use crate::cluster::record_mac::MacKey;
+use crate::cluster::settings::Settings;
 use crate::crypto::password::{self, Cost, SALT_LENGTH};
 use crate::crypto::random::Random;
 use crate::crypto::seal::{self, KEY_LENGTH, SealingKey, Unsealable};
@@ -18,6 +21,9 @@ use zeroize::Zeroizing;
 /// Upper limit for Argon2 costs read from the database, far above those that kmu uses, so that a
 /// tampered row can't exhaust memory or time.
 const MAXIMUM_COST: Cost = Cost { memory: 1 << 20, passes: 64 };
+
+/// Users' names, by ID.
+pub type UserNames = BTreeMap<UserId, String>;
 
 /// A newly hashed password. Hashing is deliberately slow, so it is done once for all nodes, before
 /// the database is locked.
@@ -124,6 +130,20 @@ pub fn is_latest(view: &View<'_>, new: &UserRow) -> Result<bool, store::Error> {
     let rows = view.user_rows()?;
     let latest = rows.iter().find(|row| row.id == new.id && row.node.is_none());
     Ok(latest.is_some_and(|latest| latest.salt == new.salt))
+}
+
+/// The users who exist on at least one of the cluster's nodes, and so can still log in.
+pub fn on_any_node(rows: &[UserRow], settings: &Settings) -> UserNames {
+    let mut users = UserNames::new();
+    for row in rows {
+        let is_in_cluster =
+            row.node.is_none_or(|id| settings.nodes.iter().any(|node| node.id == id));
+        let is_deleted = row.sealed.is_empty();
+        if is_in_cluster && !is_deleted {
+            users.insert(row.id, row.name.clone());
+        }
+    }
+    users
 }
 
 /// The tombstone row for a deleted user.

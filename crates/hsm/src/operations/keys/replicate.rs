@@ -50,6 +50,7 @@ impl Admitted<'_> {
             return Err(Reason::NotEverywhere.into());
         }
 
+        self.drop_deleted_users(&mut replica.key)?;
         let source_users = self.session.state().read().users()?;
         let destination_users = destination.session.state().read().users()?;
         map_users(&mut replica.key, &source_users, &destination_users)?;
@@ -96,7 +97,7 @@ impl Admitted<'_> {
     fn find_replica(&self, original: &OpenKey, candidates: &[u64]) -> Outcome<Option<Key>> {
         let other_handles = candidates.iter().copied().map(Handle);
         for handle in std::iter::once(original.key.handle).chain(other_handles) {
-            let candidate = match self.open_as_owner_or_officer(handle) {
+            let mut candidate = match self.open_as_owner_or_officer(handle) {
                 Err(refusal) if UNREADABLE_KEY_CODES.contains(&refusal.code) => continue,
                 candidate => candidate?,
             };
@@ -104,12 +105,21 @@ impl Admitted<'_> {
             {
                 continue;
             }
+
+            self.drop_deleted_users(&mut candidate.key)?;
             if comparable(&candidate.key) != comparable(&original.key) {
                 return Err(Reason::OtherVersion.into());
             }
             return Ok(Some(candidate.key));
         }
         Ok(None)
+    }
+
+    /// Removes the users who no longer exist on any node from the key's sharing list.
+    fn drop_deleted_users(&self, key: &mut Key) -> Outcome<()> {
+        let remaining = self.remaining_users()?;
+        key.shared_with.retain(|id| remaining.contains_key(id));
+        Ok(())
     }
 }
 
@@ -125,7 +135,11 @@ fn map_users(key: &mut Key, source: &[UserRow], destination: &[UserRow]) -> Outc
 
 /// Maps the ID of a source user to that of the destination's user with the same name and type.
 fn map_user(id: UserId, source: &[UserRow], destination: &[UserRow]) -> Outcome<UserId> {
-    let user = source.iter().find(|row| row.id == id).ok_or(ReturnCode::UNKNOWN_USER)?;
+    let Some(user) = source.iter().find(|row| row.id == id) else {
+        let reason = "one of the key's users was deleted on only some HSMs: delete the user on the \
+                      others, or unshare the key";
+        return Err(Refusal::explained(ReturnCode::UNKNOWN_USER, reason.into()));
+    };
     for row in destination {
         if has_name(row, &user.name) && row.user_type == user.user_type {
             return Ok(row.id);

@@ -1,12 +1,15 @@
 //! Sharing token keys with other crypto users.
 
+use crate::cluster::users::{self, UserNames};
 use crate::session::Admitted;
+use crate::store::{UserRow, known_to};
 use crate::types::event::Action;
 use crate::types::names::MAX_USERS_SHARED;
 use crate::types::{Answer, Class, Handle, Key, Outcome, ReturnCode, UserId, UserType};
 
 impl Admitted<'_> {
-    /// Shares a token key with a crypto user, or stops sharing it.
+    /// Shares a token key with a crypto user, or stops sharing it. Unsharing also accepts a crypto
+    /// user who has been deleted.
     ///
     /// Fails with 0xa8 (invalid handle) if the caller can't see the key, or 0xc6 (access denied) if
     /// the caller doesn't own it. Fails with 0xce (unknown user) if `user` doesn't exist, 0xdb
@@ -18,41 +21,54 @@ impl Admitted<'_> {
     pub fn share_key(&mut self, handle: Handle, user: UserId, shared: bool) -> Answer<()> {
         self.prepare_audit_event(Action::Share, handle);
         self.answering(|hsm| {
-            hsm.check_can_share_with(user)?;
+            hsm.require_crypto_user()?;
+            let rows = hsm.session.state().read().user_rows()?;
+            // A deleted user may remain on other nodes, so any former crypto user can be unshared.
+            let was_crypto_user = rows.iter().any(|row| row.id == user && is_crypto_user(row));
+            if shared || !was_crypto_user {
+                check_recipient(&rows, user)?;
+            }
+
+            let remaining = users::on_any_node(&rows, hsm.nodes.settings());
             hsm.change_key(Action::Share, handle, Self::open_own_key, |key| {
-                set_shared(key, user, shared)
+                set_shared(key, user, shared, &remaining)
             })
         })
     }
+}
 
-    /// Checks that `user` is a crypto user other than the logged-in one.
-    fn check_can_share_with(&self, user: UserId) -> Outcome<()> {
-        let owner = self.require_crypto_user()?.id;
-        let users = self.session.state().read().users()?;
-        let row = users.iter().find(|row| row.id == user).ok_or(ReturnCode::UNKNOWN_USER)?;
-        if UserType::from_number(row.user_type) != Some(UserType::CryptoUser) {
-            return Err(ReturnCode::INVALID_USER_TYPE.into());
-        }
-        if user == owner {
-            return Err(ReturnCode::SHARED_WITH_OWNER.into());
-        }
-        Ok(())
+/// Checks that `user` is a crypto user who hasn't been deleted.
+fn check_recipient(rows: &[UserRow], user: UserId) -> Outcome<()> {
+    match known_to(rows, None).iter().find(|row| row.id == user) {
+        Some(row) if is_crypto_user(row) => Ok(()),
+        Some(_) => Err(ReturnCode::INVALID_USER_TYPE.into()),
+        None => Err(ReturnCode::UNKNOWN_USER.into()),
     }
 }
 
-/// Adds `user` to the key's sharing list, or removes them from it.
-fn set_shared(key: &mut Key, user: UserId, shared: bool) -> Outcome<()> {
-    // A key can be shared with more than `MAX_USERS_SHARED` users when it is created.
-    // Such a key may keep or lose users, but not gain any.
-    let limit = MAX_USERS_SHARED.max(key.shared_with.len());
-    key.shared_with.retain(|other| *other != user);
-    if shared {
-        key.shared_with.push(user);
-        key.shared_with.sort_unstable();
+fn is_crypto_user(row: &UserRow) -> bool {
+    users::user_type(row) == Some(UserType::CryptoUser)
+}
+
+/// Adds `user` to the key's sharing list, or removes them from it. Deleted users stay on that list,
+/// but only the `remaining` ones count toward its limit.
+fn set_shared(key: &mut Key, user: UserId, shared: bool, remaining: &UserNames) -> Outcome<()> {
+    if user == key.owner {
+        return Err(ReturnCode::SHARED_WITH_OWNER.into());
+    }
+    if key.class == Class::Public {
+        return Err(ReturnCode::INVALID_PARAMETERS.into());
     }
 
-    if key.class == Class::Public || key.shared_with.len() > limit {
-        return Err(ReturnCode::INVALID_PARAMETERS.into());
+    if !shared {
+        key.shared_with.retain(|other| *other != user);
+    } else if !key.shared_with.contains(&user) {
+        let count = key.shared_with.iter().filter(|id| remaining.contains_key(id)).count();
+        if count >= MAX_USERS_SHARED {
+            return Err(ReturnCode::INVALID_PARAMETERS.into());
+        }
+        key.shared_with.push(user);
+        key.shared_with.sort_unstable();
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! Logs users in and out, lists them, and registers their quorum public keys.
 
-use crate::cluster::users;
+use crate::cluster::users::{self, UserNames};
 use crate::session::Admitted;
 use crate::session::logged_in::UserChange;
 use crate::session::login::Attempt;
@@ -71,6 +71,19 @@ impl Admitted<'_> {
     #[must_use]
     pub fn list_users(&self) -> Answer<Vec<User>> {
         Answer::local(self.known_users())
+    }
+
+    /// Returns the names of the users who exist on at least one node, by ID. No login is needed.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn users_on_any_node(&self) -> Answer<UserNames> {
+        Answer::local(self.remaining_users())
+    }
+
+    pub(crate) fn remaining_users(&self) -> Outcome<UserNames> {
+        self.check()?;
+        let rows = self.session.state().read().user_rows()?;
+        Ok(users::on_any_node(&rows, self.nodes.settings()))
     }
 
     /// Looks up a user by name on the session's node. No login is needed.

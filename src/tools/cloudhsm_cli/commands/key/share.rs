@@ -3,6 +3,8 @@
 use super::Selection;
 use crate::tools::cloudhsm_cli::commands::Role;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
+use kmu_hsm::key::Key;
+use kmu_hsm::names::UserId;
 
 #[derive(Args)]
 pub struct Share {
@@ -36,14 +38,30 @@ impl Share {
 
         // Do both lookups before failing, so that both errors can be reported.
         let key_lookup = context.select(&self.key.filter);
-        let user_lookup = context.user_ids(&[self.username]);
+        let user_lookup = match &key_lookup {
+            Ok(key) if !is_shared => users_to_unshare(context, key, self.username),
+            _ => context.user_ids(&[self.username]),
+        };
         let (key, user_ids) = context.combine(key_lookup, user_lookup, "--username")?;
 
-        // One name yields exactly one ID.
         for user in user_ids {
             context.approve(self.key.approval.as_deref())?;
             context.begin(Operation::Set).share_key(key.handle, user, is_shared).into_result()?;
         }
         Ok(())
     }
+}
+
+/// Looks up `name` among the key's users first. A user who was deleted on the session's node may
+/// still have access through another, even if a new user has taken the name.
+fn users_to_unshare(
+    context: &mut Context<'_>,
+    key: &Key,
+    name: String,
+) -> Result<Vec<UserId>, Failure> {
+    let users = context.users_on_any_node()?;
+    let mut ids = key.shared_with.clone();
+    ids.retain(|id| users.get(id).is_some_and(|user| user.eq_ignore_ascii_case(&name)));
+
+    if ids.is_empty() { context.user_ids(&[name]) } else { Ok(ids) }
 }
