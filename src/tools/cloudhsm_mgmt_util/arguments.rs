@@ -6,7 +6,6 @@ use super::command::Command;
 use super::commands::{login_type, service};
 use super::parameter::{HIDDEN, Parameter, ValueKind};
 use super::secrets;
-use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
 use crate::shell::presentation::Persona;
 use crate::shell::tool::LineOutcome;
@@ -49,12 +48,11 @@ pub fn invalid_values(
     server_count: usize,
     persona: Persona,
 ) -> Vec<String> {
-    let secrecy = secrets::argument_secrecy(command, words);
     let mut errors = Vec::new();
     for (at, Parameter { name, kind, .. }) in command.values(words) {
         let Some(rule) = unmet_rule(*kind, &words[at], server_count, persona) else { continue };
         // Don't echo a word that could be a misplaced password, or `user:password`.
-        let is_safe = secrecy[at] == Secrecy::Plain && !words[at].contains(':');
+        let is_safe = secrets::may_quote(command, words, at) && !words[at].contains(':');
         let shown_value = if is_safe { words[at].as_str() } else { "" };
         let subject = format!("{name} {shown_value}");
         errors.push(format!("{}: must be {rule}", subject.trim()));

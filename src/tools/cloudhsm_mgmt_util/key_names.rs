@@ -2,6 +2,7 @@
 
 use super::command::Command;
 use super::parameter::Parameter;
+use super::secrets;
 use super::servers::Servers;
 use crate::shell::input::words::{Word, quoted};
 use crate::tools::key_name::{KeyName, NO_KEY, Unresolved};
@@ -25,9 +26,13 @@ pub fn with_handles(
         let Some(name) = parameter.key_name(&words[at]) else { continue };
         let Parameter { name: subject, classes, .. } = parameter;
 
-        let handle = resolve(name, classes, servers)
-            .map_err(|reason| format!("{subject} {}: {reason}", quoted(&words[at])))?;
-        resolved[at] = Word::new(handle.to_string());
+        match resolve(name, classes, servers) {
+            Ok(handle) => resolved[at] = Word::new(handle.to_string()),
+            Err(reason) if secrets::may_quote(command, words, at) => {
+                return Err(format!("{subject} {}: {reason}", quoted(&words[at])));
+            }
+            Err(reason) => return Err(format!("{subject}: {reason}")),
+        }
     }
     Ok(resolved)
 }

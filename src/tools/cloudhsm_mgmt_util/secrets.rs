@@ -48,8 +48,14 @@ pub fn history_entry(words: &[Word]) -> HistoryEntry {
     })
 }
 
+/// Whether a message may quote `arguments[at]`, because it can't be a password.
+pub(super) fn may_quote(command: &Command, arguments: &[Word], at: usize) -> bool {
+    let words = [&[Word::new(command.name.to_owned())], arguments].concat();
+    secrecy(&words).is_some_and(|classes| classes[1 + at] == Secrecy::Plain)
+}
+
 /// Classifies the words after the name of `command`.
-pub(super) fn argument_secrecy(command: &Command, words: &[Word]) -> Vec<Secrecy> {
+fn argument_secrecy(command: &Command, words: &[Word]) -> Vec<Secrecy> {
     let password_at = command.password_in(words);
     let max_words = *command.word_counts().end();
 

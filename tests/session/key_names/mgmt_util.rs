@@ -171,3 +171,15 @@ fn tab_completes_a_name_and_the_history_keeps_it() {
     second.prompt().send("\x1b[A\x1b[A\r");
     assert!(second.exit().contains("Owned by user 3"));
 }
+
+#[test]
+fn hint_does_not_quote_a_name_that_may_be_a_password() {
+    let scratch = with_keys();
+    for lines in USES {
+        for word in ["admin:Hunter2/@secret", "@loginHSM\tCO\tadmin\tHunter2"] {
+            let errors =
+                run(&scratch, &format!("{OWNER}\n{}", lines.replace("KEY", word))).stderr();
+            assert!(errors.contains(UNRESOLVED) && !errors.contains("Hunter2"), "{errors}");
+        }
+    }
+}
