@@ -119,6 +119,11 @@ pub trait Tool {
         self.secrecy(words)
     }
 
+    /// Like `secrecy`, for the report of `kmu run`.
+    fn report_secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
+        self.secrecy(words)
+    }
+
     /// Whether an argument starts with `#` where the command takes no such value.
     fn has_trailing_comment(&self, _words: &[Word]) -> bool {
         false
@@ -142,7 +147,7 @@ pub trait Tool {
     fn journaled(&self, words: &[Word]) -> Option<Vec<Argument>> {
         let files =
             self.files(words).into_iter().map(|file| Replaced::word(file.at, ValueKind::File));
-        Some(journal::arguments(words, self.secrecy(words), &files.collect::<Vec<_>>()))
+        Some(journal::arguments(words, self.report_secrecy(words), &files.collect::<Vec<_>>()))
     }
 
     /// Returns the shell's warning about a `difference` that a command has noted, or `None` if only

@@ -521,3 +521,19 @@ fn rejected_command_is_reported_even_if_its_label_names_a_subcommand() {
         assert!(results.iter().all(|result| result.ends_with(": rejected")), "{results:?}");
     }
 }
+
+#[test]
+fn word_with_a_colon_is_masked_unless_the_tool_takes_it_as_a_key_name() {
+    for (tool, line, expected) in [
+        ("cloudhsm_mgmt_util", "shareKey @p:q 4 1", "shareKey ******** 4 1"),
+        ("kmu cloudhsm_mgmt_util", "shareKey @p:q 4 1", "shareKey @p:q 4 1"),
+        ("kmu cloudhsm_mgmt_util", "shareKey p:q/@r 4 1", "shareKey ******** 4 1"),
+        ("cloudhsm_mgmt_util", "setAttribute 6 3 p:q", "setAttribute 6 3 ********"),
+        ("kmu cloudhsm_mgmt_util", "setAttribute 6 3 @p:q", "setAttribute 6 3 ********"),
+    ] {
+        let body =
+            format!("printf '%s\\n' 'loginHSM CU example_user example_pwd' '{line}' y | {tool}");
+        let report = report(&scratch_with(&body), &[]);
+        assert_eq!(report["requests"][1]["command"], expected, "{tool}");
+    }
+}

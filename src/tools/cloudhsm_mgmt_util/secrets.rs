@@ -5,7 +5,9 @@ use super::commands::{Lookup, find, login_type};
 use super::parameter::{HIDDEN, ValueKind};
 use crate::shell::input::secrets::{HistoryEntry, Secrecy};
 use crate::shell::input::words::Word;
+use crate::shell::presentation::Persona;
 use crate::tools::passwords::{ParsedCommand, with_malformed_words};
+use kmu_hsm::attribute::Attribute;
 
 /// Classifies each word as a password (`Secret`), a possible password in the wrong position
 /// (`Suspect`) or neither (`Plain`). Returns `None` if the line isn't a command.
@@ -29,6 +31,23 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
         }
         _ => None,
     }
+}
+
+/// Like [`secrecy`], for the report of `kmu run`. A report masks every word with a colon, except for
+/// a key name that the tool accepts. That includes a new label, so that saved reports still match.
+pub(super) fn report_secrecy(words: &[Word], persona: Persona) -> Option<Vec<Secrecy>> {
+    let mut classes = secrecy(words)?;
+    let (name, arguments) = words.split_first()?;
+    let Lookup::Command(command) = find(name) else { return Some(classes) };
+
+    for (at, parameter) in command.values(arguments) {
+        let word = &arguments[at];
+        let is_name = persona == Persona::Kmu && parameter.key_name(word).is_some();
+        if word.contains(':') && !is_name && classes[1 + at] == Secrecy::Plain {
+            classes[1 + at] = Secrecy::Suspect;
+        }
+    }
+    Some(classes)
 }
 
 /// Decides how the history keeps a line. In a well-formed command, `-hpswd` replaces the password,
@@ -57,6 +76,7 @@ pub(super) fn may_quote(command: &Command, arguments: &[Word], at: usize) -> boo
 /// Classifies the words after the name of `command`.
 fn argument_secrecy(command: &Command, words: &[Word]) -> Vec<Secrecy> {
     let password_at = command.password_in(words);
+    let label_at = new_label_in(command, words);
     let max_words = *command.word_counts().end();
 
     let mut secrecy = Vec::new();
@@ -64,6 +84,8 @@ fn argument_secrecy(command: &Command, words: &[Word]) -> Vec<Secrecy> {
         let word = &words[at];
         let class = if password_at == Some(at) {
             Secrecy::Secret
+        } else if label_at == Some(at) {
+            Secrecy::Plain
         } else if has_stray_colon(word, role) || at >= max_words {
             // User names can't contain a colon, so the word is probably `user:password`. An extra
             // argument could be a misplaced password.
@@ -74,6 +96,15 @@ fn argument_secrecy(command: &Command, words: &[Word]) -> Vec<Secrecy> {
         secrecy.push(class);
     }
     secrecy
+}
+
+/// Returns the index in `words` of the label in `setAttribute KEY 3 LABEL`, which may have a colon.
+fn new_label_in(command: &Command, words: &[Word]) -> Option<usize> {
+    let attribute = &words[command.position(ValueKind::Attribute, words)?];
+    if !command.accepts(words) || attribute.parse() != Ok(Attribute::Label.number()) {
+        return None;
+    }
+    command.position(ValueKind::Text, words)
 }
 
 /// Whether `word` has a colon anywhere but in the label of a key name, such as `@env:prod`.
@@ -123,6 +154,7 @@ mod tests {
             ("changePswd CU alice -hpswd", "changePswd CU alice -hpswd"),
             ("deleteUser CU alice", "deleteUser CU alice"),
             ("help loginHSM", "help loginHSM"),
+            ("setAttribute 6 3 web:public", "setAttribute 6 3 web:public"),
             ("shareKey alice/@env:prod 4 1", "shareKey alice/@env:prod 4 1"),
         ] {
             assert_eq!(masked(line, secrecy).unwrap().as_str(), expected);
@@ -166,6 +198,9 @@ mod tests {
             "loginHSM -p secret -u",
             "loginHSM CO @admin:secret",
             "getKeyInfo admin:sec/@ret",
+            "setAttribute 6 134 admin:secret",
+            "setAttribute admin:secret 3 label",
+            "getAttribute 6 3 admin:secret",
             "secret",
         ] {
             assert!(masked(line, secrecy).is_none(), "{line}");

@@ -329,6 +329,10 @@ impl Tool for CloudhsmMgmtUtil {
         secrets::secrecy(words)
     }
 
+    fn report_secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
+        secrets::report_secrecy(words, self.persona)
+    }
+
     fn has_trailing_comment(&self, words: &[Word]) -> bool {
         let Some((command, arguments)) = parse(words) else { return false };
 

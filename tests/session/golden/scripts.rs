@@ -268,3 +268,10 @@ fn expected_refusal_follows_the_named_key_when_handles_shift() {
         assert_rejected(&script(release, typo), 1, "its output doesn't contain \"0xa8\"");
     }
 }
+
+#[test]
+fn new_label_may_have_a_colon() {
+    let rename = "setAttribute public@root 3 web:public";
+    let scratch = suite(format!("{ROOT}# kmu: --login cloudhsm_mgmt_util\n{rename}\ny\n"));
+    assert!(bless(&scratch).contains(rename));
+}
