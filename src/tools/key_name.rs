@@ -8,7 +8,7 @@ use std::fmt;
 
 use crate::shell::input::words::quoted;
 use kmu_hsm::key::Class;
-use kmu_hsm::names::Handle;
+use kmu_hsm::names::{Handle, UserId};
 use kmu_hsm::{Session, Status};
 
 pub const ALL_CLASSES: [Class; 3] = [Class::Public, Class::Private, Class::Secret];
@@ -40,6 +40,14 @@ pub enum Unresolved {
     NotFound(String),
     /// Several keys match. The text lists them.
     Ambiguous(String),
+}
+
+/// A key that has a name's label.
+#[derive(Clone, Copy)]
+struct Candidate {
+    handle: Handle,
+    class: Class,
+    owner: UserId,
 }
 
 impl<'a> KeyName<'a> {
@@ -87,10 +95,10 @@ impl<'a> KeyName<'a> {
             None => classes,
         };
         let mut matches = labeled.clone();
-        matches.retain(|(_, class)| classes.contains(class));
+        matches.retain(|key| classes.contains(&key.class));
 
         match matches[..] {
-            [(handle, _)] => Ok(handle),
+            [key] => Ok(key.handle),
             [] => Err(Unresolved::NotFound(self.explain_no_match(classes, &labeled))),
             _ => Err(Unresolved::Ambiguous(self.explain_ambiguity(&matches))),
         }
@@ -110,8 +118,8 @@ impl<'a> KeyName<'a> {
         Some(Self { owner: None, class: Some(class), label })
     }
 
-    /// Returns the handle and class of each key with this label and owner.
-    fn labeled_keys(self, session: &Session) -> Result<Vec<(Handle, Class)>, Status> {
+    /// Returns the keys with this label and owner.
+    fn labeled_keys(self, session: &Session) -> Result<Vec<Candidate>, Status> {
         let indexes = match self.owner {
             Some(owner) => session.keys_labeled(owner, self.label).into_result()?,
             None => {
@@ -123,14 +131,14 @@ impl<'a> KeyName<'a> {
         let mut keys = Vec::new();
         for index in indexes {
             if let Some(class) = Class::from_number(index.class) {
-                keys.push((Handle(index.handle), class));
+                keys.push(Candidate { handle: Handle(index.handle), class, owner: index.owner });
             }
         }
         Ok(keys)
     }
 
     /// Explains that none of `labeled`, the keys that have this label, is of one of `classes`.
-    fn explain_no_match(self, classes: &[Class], labeled: &[(Handle, Class)]) -> String {
+    fn explain_no_match(self, classes: &[Class], labeled: &[Candidate]) -> String {
         let subject = if self.owner.is_some() { "this user owns" } else { "you have" };
         let problem = if labeled.is_empty() {
             format!("{subject} no key with this label")
@@ -152,20 +160,23 @@ impl<'a> KeyName<'a> {
     }
 
     /// Lists the matching keys, and suggests each `CLASS@LABEL` that would select exactly one.
-    fn explain_ambiguity(self, matches: &[(Handle, Class)]) -> String {
+    fn explain_ambiguity(self, matches: &[Candidate]) -> String {
         let mut unique_names = Vec::new();
         for class in ALL_CLASSES {
-            let count = matches.iter().filter(|(_, key_class)| *key_class == class).count();
+            let count = matches.iter().filter(|key| key.class == class).count();
             if count == 1 {
                 let name = Self { class: Some(class), ..self };
                 unique_names.push(quoted(&name.to_string()));
             }
         }
 
+        // Show only the form, for the same reason as in `explain_no_match`.
+        let has_several_owners = matches.iter().any(|key| key.owner != matches[0].owner);
+        let fallback = if has_several_owners { "OWNER/@LABEL" } else { "a handle" };
         let advice = if unique_names.is_empty() {
-            String::from("use a handle")
+            format!("use {fallback}")
         } else {
-            format!("use {} or a handle", unique_names.join(", "))
+            format!("use {} or {fallback}", unique_names.join(", "))
         };
         format!("{} keys match: {}; {advice}", matches.len(), list(matches))
     }
@@ -181,9 +192,9 @@ impl fmt::Display for KeyName<'_> {
     }
 }
 
-fn list(keys: &[(Handle, Class)]) -> String {
+fn list(keys: &[Candidate]) -> String {
     let shown = keys.iter().take(MAX_CANDIDATES);
-    let shown: Vec<_> = shown.map(|(handle, class)| format!("{class} key {handle}")).collect();
+    let shown: Vec<_> = shown.map(|key| format!("{} key {}", key.class, key.handle)).collect();
     match keys.len() - shown.len() {
         0 => shown.join(", "),
         more => format!("{} and {more} more", shown.join(", ")),
@@ -236,7 +247,8 @@ mod tests {
 
     #[test]
     fn error_lists_only_ten_keys_when_many_share_a_label() {
-        let keys: Vec<_> = (6..20).map(|handle| (Handle(handle), Class::Secret)).collect();
+        let key = |handle| Candidate { handle: Handle(handle), class: Class::Secret, owner: 3 };
+        let keys: Vec<_> = (6..20).map(key).collect();
         let error = KeyName::of_label("a").explain_ambiguity(&keys);
         assert!(error.starts_with("14 keys match: secret key 6, "), "{error}");
         assert!(error.ends_with("secret key 15 and 4 more; use a handle"), "{error}");

@@ -71,6 +71,16 @@ fn owner_distinguishes_the_users_key_from_a_shared_one() {
 }
 
 #[test]
+fn name_that_matches_keys_of_several_owners_gets_advice_to_add_the_owner() {
+    let scratch = with_two_owners();
+    run(&scratch, BOB, "genECCKeyPair -i 2 -l release -u 3").succeeded();
+
+    let errors = run(&scratch, LOGIN, "sign -f message -k @release -m 17 -out signature").stderr();
+    let hint = "2 keys match: private key 7, private key 10; use OWNER/@LABEL\n";
+    assert!(errors.contains(hint), "{errors}");
+}
+
+#[test]
 fn owner_is_resolved_on_the_sessions_node() {
     let scratch = Scratch::new();
     let recreate = "loginHSM CO admin admin_pwd\nserver 1\ndeleteUser CU trent\n\
