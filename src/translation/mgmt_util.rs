@@ -152,6 +152,12 @@ fn key_command(script: &mut ScriptWriter<'_>, name: &str, arguments: &[ShellWord
             let key = script.key(handle);
             let attribute = attribute_name(attribute_number.value_or_empty())?;
             let value = boolean(value)?;
+            if attribute == "extractable" && !value {
+                return Err(String::from(
+                    "The old tool refused to change this attribute, but key set-attribute would \
+                     make the key permanently non-extractable.",
+                ));
+            }
             NewCommand::cli(&format!(
                 "key set-attribute --filter {key} --name {attribute} --value {value}"
             ))

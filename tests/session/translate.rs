@@ -843,3 +843,13 @@ fn value_that_resembles_a_command_changes_nothing_else_in_the_translation() {
         assert_eq!(translate(value), translate(&value.replace(|it| it != ' ', "x")));
     }
 }
+
+#[test]
+fn refused_change_of_extractable_does_not_become_one_that_succeeds() {
+    let scratch = Scratch::new();
+    scratch.write("old.txt", "loginHSM CU alice example_pwd\nsetAttribute 6 354 0\ny\nA\nquit\n");
+    let finished = scratch.run(&["translate", "old.txt"], "");
+    let script = finished.stdout();
+    assert!(finished.status() == 1 && script.contains("permanently"), "{script}");
+    assert!(!script.contains("--name extractable"), "{script}");
+}

@@ -1,6 +1,7 @@
 //! Tests of `cloudhsm-cli`. Its JSON is compared with the published samples in cloudhsm_cli/answers.
 
 mod access;
+mod attributes;
 mod availability;
 mod errors;
 mod faults;

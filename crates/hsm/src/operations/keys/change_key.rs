@@ -5,8 +5,8 @@ use crate::session::Admitted;
 use crate::types::attribute::USES;
 use crate::types::event::Action;
 use crate::types::{
-    Answer, Attribute, AttributeNumber, Handle, Key, KeyId, KeyType, Label, NodeStatus, OpenKey,
-    Outcome, Reason, Refusal, ReturnCode,
+    Answer, Attribute, AttributeNumber, Handle, HsmType, Key, KeyId, KeyType, Label, NodeStatus,
+    OpenKey, Outcome, Reason, Refusal, ReturnCode,
 };
 
 /// The boolean attributes that `change_attribute` lets a key's owner change, in addition to the key
@@ -71,6 +71,24 @@ impl Admitted<'_> {
             Ok(())
         });
         self.answer(outcome)
+    }
+
+    /// Makes a key non-extractable, which can't be undone.
+    ///
+    /// Fails with 0x82 (invalid state) on hsm1.medium, or 0xaa (attribute read-only) if the key
+    /// isn't modifiable.
+    #[doc(hidden)]
+    pub fn clear_extractable(&mut self, handle: Handle) -> Answer<()> {
+        self.prepare_audit_event(Action::Modify, handle);
+        self.answering(|hsm| {
+            if hsm_type::read(&hsm.session.state().read())? == HsmType::Hsm1 {
+                return Err(Reason::FirstType.into());
+            }
+            hsm.edit(Action::Modify, handle, Self::open_own_key, |key| {
+                check_modifiable(key)?;
+                set_boolean(key, Attribute::Extractable, false)
+            })
+        })
     }
 
     fn change_label(&mut self, handle: Handle, text: &str) -> Outcome<((), Vec<NodeStatus>)> {

@@ -4,6 +4,7 @@ use super::Selection;
 use crate::tools::cloudhsm_cli::attributes::{self, boolean};
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::new_key::key_id;
+use kmu_hsm::Reason;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::return_code::ReturnCode;
 
@@ -32,6 +33,14 @@ impl SetAttribute {
             Change::Label => request.change_attribute(key, Attribute::Label.number(), &self.value),
             Change::Id => request.change_id(key, &key_id(&self.value)?),
             Change::Boolean(Attribute::Token, value) => request.set_token(key, value),
+            Change::Boolean(Attribute::Extractable, false) => {
+                let answer = request.clear_extractable(key);
+                if answer.status.reason() == Some(Reason::FirstType) {
+                    let failure = attributes::unsettable(&self.name, &self.value);
+                    return Err(failure.advising("only hsm2m.medium can change this attribute"));
+                }
+                answer
+            }
             Change::Boolean(attribute, value) => {
                 request.change_attribute(key, attribute.number(), if value { "1" } else { "0" })
             }
