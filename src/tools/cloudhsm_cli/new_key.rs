@@ -14,9 +14,35 @@ const SETTABLE: [&str; 14] = [
     "extractable", "destroyable", "wrap-with-trusted", "modifiable", "id",
 ];
 
-/// Builds the template for a new key of `class`. `words` are attributes in the form `NAME=VALUE`.
-pub fn template(class: Class, label: &str, words: &[String]) -> Result<KeyTemplate, Failure> {
-    let mut template = KeyTemplate::new(defaults(class));
+/// The attributes of a new key that its command and options determine. A list of attributes may
+/// repeat them, but can't change them.
+#[derive(Clone, Copy)]
+pub struct FixedAttributes {
+    pub class: Class,
+    /// The key type, as returned by `Key::type_number`.
+    pub type_number: u8,
+    pub token: bool,
+}
+
+impl FixedAttributes {
+    fn contains(self, name: &str, value: &str) -> bool {
+        match name {
+            "class" => attributes::number(name, value) == Some(self.class.number().into()),
+            "key-type" => attributes::number(name, value) == Some(self.type_number.into()),
+            "token" => value.parse() == Ok(self.token),
+            _ => false,
+        }
+    }
+}
+
+/// Builds the template for a new key. `words` are attributes in the form `NAME=VALUE`.
+pub fn template(
+    fixed: FixedAttributes,
+    label: &str,
+    words: &[String],
+) -> Result<KeyTemplate, Failure> {
+    let mut template = KeyTemplate::new(defaults(fixed.class));
+    template.token = fixed.token;
     template.label = match Label::new(label) {
         Ok(label) if !label.as_str().contains('\0') => label,
         _ => return Err(Failure::new("A label has at most 127 bytes, and none of them is 0.")),
@@ -24,7 +50,10 @@ pub fn template(class: Class, label: &str, words: &[String]) -> Result<KeyTempla
 
     for word in words {
         let (name, value) = attributes::parse(word)?;
-        if !is_settable(class, name) {
+        if fixed.contains(name, value) {
+            continue;
+        }
+        if !is_settable(fixed.class, name) {
             let failure = attributes::unsettable(name, value);
             if attributes::hsm_boolean(name) == Some(Attribute::Trusted) {
                 return Err(failure.advising(attributes::TRUSTED_ADVICE));

@@ -1,7 +1,7 @@
 //! The attributes that can be given to a new key or changed later, and how they are printed.
 
 use super::{ADMIN, ALICE, Cluster, OWNER};
-use crate::support::LOGIN;
+use crate::support::{LOGIN, keys};
 
 const SET_EXTRACTABLE: &str = "key set-attribute --filter attr.label=k --name extractable --value";
 
@@ -47,5 +47,40 @@ fn changing_extractable_needs_hsm2m_a_modifiable_key_and_its_quorum() {
         cluster.aes_key("k", options);
         let reason = cluster.fail(Some(OWNER), &format!("{SET_EXTRACTABLE} false"));
         assert!(reason.contains(expected), "{hsm_type} {options}: {reason}");
+    }
+}
+
+#[test]
+fn new_key_accepts_token_class_and_type_only_if_they_match() {
+    let cluster = Cluster::new();
+    cluster.scratch.write("rsa.pem", keys::file("rsa.pub"));
+    let setup = "genSymKey -t 31 -s 32 -l kek\nwrapKey -k 6 -w 6 -m 6 -noheader -out wrapped";
+    cluster.scratch.as_user(&["--strict"], setup);
+
+    let aes = "generate-symmetric aes --key-length-bytes 32 --label k";
+    let labels = "--public-label k --private-label k";
+    let ec = format!("generate-asymmetric-pair ec --curve secp256r1 {labels}");
+    let ml_dsa = format!("generate-asymmetric-pair ml-dsa --mldsa-algorithm ML-DSA-44 {labels}");
+    let import = "import pem --path rsa.pem --key-type-class rsa-public --label k";
+    let unwrap = "unwrap aes-zero-pad --filter attr.label=kek --data-path wrapped \
+                  --key-type-class generic-secret --label k";
+
+    for (command, token, class, key_type) in [
+        (format!("{aes} --attributes"), true, "secret", "aes"),
+        (format!("{aes} --session --attributes"), false, "secret", "aes"),
+        (format!("{ec} --public-attributes"), true, "public", "ec"),
+        (format!("{ml_dsa} --session --private-attributes"), false, "private", "ml-dsa"),
+        (format!("{import} --attributes"), true, "public", "rsa"),
+        (format!("{unwrap} --attributes"), true, "secret", "generic-secret"),
+    ] {
+        let matching = format!("token={token} class={class}-key key-type={key_type}");
+        let created = cluster.succeed(OWNER, &format!("key {command} {matching}"));
+        assert!(created.text.contains(&format!("\"token\": {token}")), "{command}");
+
+        let other_class = if class == "public" { "class=private-key" } else { "class=public-key" };
+        for other in [&format!("token={}", !token), other_class, "key-type=dsa"] {
+            let reason = cluster.fail(Some(OWNER), &format!("key {command} {other}"));
+            assert!(reason.contains("cannot be set"), "{command} {other}: {reason}");
+        }
     }
 }

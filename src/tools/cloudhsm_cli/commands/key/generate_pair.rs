@@ -3,11 +3,11 @@
 use super::require_approvals;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::DescribedKey;
-use crate::tools::cloudhsm_cli::new_key::template;
+use crate::tools::cloudhsm_cli::new_key::{FixedAttributes, template};
 use crate::tools::key_table::Storage;
 use kmu_hsm::crypto::curve::{self, Curve};
 use kmu_hsm::crypto::ml_dsa::ParameterSet;
-use kmu_hsm::key::Class;
+use kmu_hsm::key::{Class, ML_DSA};
 use kmu_hsm::{KeyTemplate, PairKind};
 
 #[derive(Subcommand)]
@@ -121,7 +121,7 @@ impl GeneratePair {
             }
         };
 
-        let PairTemplates { public, private } = pair_options.templates(context)?;
+        let PairTemplates { public, private } = pair_options.templates(context, kind)?;
         let mut request = context.begin(Operation::Create);
         let created = request.generate_key_pair(kind, &public, &private).into_result()?;
 
@@ -149,13 +149,21 @@ struct PairTemplates {
 }
 
 impl NewPair {
-    fn templates(&self, context: &mut Context<'_>) -> Result<PairTemplates, Failure> {
-        let mut public = template(Class::Public, &self.public_label, &self.public_attributes)?;
-        let mut private = template(Class::Private, &self.private_label, &self.private_attributes)?;
+    fn templates(
+        &self,
+        context: &mut Context<'_>,
+        kind: PairKind,
+    ) -> Result<PairTemplates, Failure> {
+        let type_number = match kind {
+            PairKind::MlDsa(_) => ML_DSA,
+            _ => kind.key_type().number(),
+        };
+        let fixed = |class| FixedAttributes { class, type_number, token: !self.session };
+        let public = template(fixed(Class::Public), &self.public_label, &self.public_attributes)?;
+        let mut private =
+            template(fixed(Class::Private), &self.private_label, &self.private_attributes)?;
         context.check_availability(Storage::session_if(self.session))?;
 
-        public.token = !self.session;
-        private.token = !self.session;
         private.shared_with = context.user_ids(&self.share_crypto_users)?;
         require_approvals(
             &mut private,

@@ -29,7 +29,7 @@ impl GenerateSymmetric {
             Self::GenericSecret(command) => (KeyType::GenericSecret, command),
         };
         let length = context.connection.client.generated_length(key_type, key_length_bytes)?;
-        let template = key.template(context, Class::Secret)?;
+        let template = key.template(context, Class::Secret, key_type)?;
 
         let mut request = context.begin(Operation::Create);
         let handle = request.generate_key(key_type, length, &template).into_result()?;

@@ -2,11 +2,11 @@
 
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::OneKey;
-use crate::tools::cloudhsm_cli::new_key::template;
+use crate::tools::cloudhsm_cli::new_key::{FixedAttributes, template};
 use crate::tools::key_table::Storage;
 use kmu_hsm::KeyMaterial;
 use kmu_hsm::crypto::asymmetric::Algorithm;
-use kmu_hsm::key::Class;
+use kmu_hsm::key::{Class, KeyType};
 
 #[derive(Subcommand)]
 pub enum Import {
@@ -43,13 +43,15 @@ struct Imported {
 impl Import {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
         let Self::Pem { path, label, key_type_class, attributes } = self;
-        let template = template(Class::Public, &label, &attributes)?;
+        let (expected_algorithm, key_type) = match key_type_class {
+            PublicKeyType::EcPublic => (Algorithm::Ec, KeyType::Ec),
+            PublicKeyType::RsaPublic => (Algorithm::Rsa, KeyType::Rsa),
+        };
+        let fixed =
+            FixedAttributes { class: Class::Public, type_number: key_type.number(), token: true };
+        let template = template(fixed, &label, &attributes)?;
 
         let key = context.read_public_key(&path)?;
-        let expected_algorithm = match key_type_class {
-            PublicKeyType::EcPublic => Algorithm::Ec,
-            PublicKeyType::RsaPublic => Algorithm::Rsa,
-        };
         if key.algorithm != expected_algorithm {
             return Err(Failure::new(format!(
                 "The key in {} is not of the type that --key-type-class names.",

@@ -14,10 +14,10 @@ mod wrap;
 
 use super::prelude::*;
 use super::replicate::ReplicateKey;
-use crate::tools::cloudhsm_cli::new_key::template;
+use crate::tools::cloudhsm_cli::new_key::{FixedAttributes, template};
 use crate::tools::key_table::Storage;
 use kmu_hsm::KeyTemplate;
-use kmu_hsm::key::Class;
+use kmu_hsm::key::{Class, KeyType};
 
 #[derive(Subcommand)]
 pub enum KeyCommand {
@@ -131,11 +131,16 @@ fn require_approvals(
 }
 
 impl NewSecretKey {
-    fn template(&self, context: &mut Context<'_>, class: Class) -> Result<KeyTemplate, Failure> {
-        let mut template = template(class, &self.label, &self.attributes)?;
+    fn template(
+        &self,
+        context: &mut Context<'_>,
+        class: Class,
+        key_type: KeyType,
+    ) -> Result<KeyTemplate, Failure> {
+        let fixed = FixedAttributes { class, type_number: key_type.number(), token: !self.session };
+        let mut template = template(fixed, &self.label, &self.attributes)?;
         context.check_availability(Storage::session_if(self.session))?;
 
-        template.token = !self.session;
         template.shared_with = context.user_ids(&self.share_crypto_users)?;
         require_approvals(&mut template, self.manage_key_quorum_value, self.use_key_quorum_value)?;
         Ok(template)

@@ -120,7 +120,7 @@ impl UnwrapArgs {
         let wrapped =
             context.read_file_or_base64(data_path.as_deref(), data.as_deref(), "--data")?;
         let (class, key_type) = self.key_type_class.class_and_type();
-        let template = self.key.template(context, class)?;
+        let template = self.key.template(context, class, key_type)?;
 
         let unwrapping = context.select_for(&self.unwrapping.filter, Attribute::Unwrap)?;
         context.approve(self.unwrapping.approval.as_deref())?;
