@@ -111,7 +111,10 @@ fn compare_json(frozen: &str, now: &str) {
     let answers = |text: &str| -> Vec<Value> {
         Deserializer::from_str(text).into_iter().map(|answer| answer.unwrap()).collect()
     };
-    let (frozen, now) = (answers(frozen), answers(now));
+    // Earlier versions wrongly printed an Ed25519 point as an OCTET STRING.
+    let frozen =
+        frozen.replace(r#""ec-point": "0x0420"#, r#""ec-point": "0x302a300506032b6570032100"#);
+    let (frozen, now) = (answers(&frozen), answers(now));
     assert_eq!(frozen.len(), now.len());
     for (frozen, now) in frozen.iter().zip(&now) {
         assert!(is_superset(now, frozen), "{now:#}\nlacks a part of\n{frozen:#}");

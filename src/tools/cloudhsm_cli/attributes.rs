@@ -7,6 +7,7 @@ use super::response::Failure;
 use crate::hexadecimal;
 use crate::shell::input::filters::pair;
 use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::asymmetric::PublicKey;
 use kmu_hsm::crypto::curve;
 use kmu_hsm::crypto::ml_dsa::ParameterSet;
 use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
@@ -86,7 +87,7 @@ impl Attributes {
             KeyType::Ec => {
                 // An EC key keeps its curve's NID in `modulus_bits`, and its point in `modulus`.
                 let curve = curve::by_nid(key.modulus_bits).map_or("", |curve| curve.openssl_name);
-                attributes.add("ec-point", hexadecimal(&octet_string(&key.modulus)));
+                attributes.add("ec-point", hexadecimal(&ec_point(key)));
                 attributes.add("curve", curve.to_lowercase());
             }
             _ => {}
@@ -235,12 +236,30 @@ pub fn bytes(text: &str) -> Option<Vec<u8>> {
     }
 }
 
+/// Encodes an EC key's point as hsm2m.medium reports it: as the whole SubjectPublicKeyInfo for
+/// Ed25519, and as an OCTET STRING for other curves.
+fn ec_point(key: &Key) -> Vec<u8> {
+    if key.is_edwards() {
+        let public_key = PublicKey::from_point(&curve::ED25519, &key.modulus);
+        return public_key.map(|key| key.der).unwrap_or_default();
+    }
+    octet_string(&key.modulus)
+}
+
+/// Whether `encoded` is the point of an EC key, either as it is printed or as an OCTET STRING.
+pub fn is_point_of(key: &Key, encoded: &[u8]) -> bool {
+    encoded == ec_point(key) || encoded == octet_string(&key.modulus)
+}
+
+const SEQUENCE_TAG: u8 = 0x30;
 const OCTET_STRING_TAG: u8 = 4;
+
+/// The number of bytes before the point in an Ed25519 SubjectPublicKeyInfo.
+const ED25519_HEADER_LENGTH: usize = 12;
 
 /// In DER, this byte precedes a length of 128 to 255.
 const LONG_LENGTH: u8 = 0x81;
 
-/// Encodes a DER OCTET STRING, which is how hsm2m.medium reports an EC point.
 fn octet_string(content: &[u8]) -> Vec<u8> {
     // The cast can't truncate, because no EC point is longer than 255 bytes.
     let length = content.len() as u8;
@@ -252,9 +271,13 @@ fn octet_string(content: &[u8]) -> Vec<u8> {
     [&header, content].concat()
 }
 
-/// Removes the header that `octet_string` adds, without checking it.
-pub fn octet_string_content(encoded: Vec<u8>) -> Vec<u8> {
-    let header_length = if encoded.get(1) == Some(&LONG_LENGTH) { 3 } else { 2 };
+/// Removes the header that `ec_point` adds, without checking it.
+pub fn bare_point(encoded: Vec<u8>) -> Vec<u8> {
+    let header_length = match encoded[..] {
+        [SEQUENCE_TAG, ..] => ED25519_HEADER_LENGTH,
+        [_, LONG_LENGTH, ..] => 3,
+        _ => 2,
+    };
     encoded.into_iter().skip(header_length).collect()
 }
 

@@ -119,6 +119,9 @@ impl Filter {
         let attributes = Attributes::from_key(key);
         self.attributes.iter().all(|(name, value)| match attributes.text(name) {
             Some(actual) if name == "label" => actual == *value,
+            Some(_) if name == "ec-point" => {
+                hexadecimal_bytes(value).is_some_and(|point| attributes::is_point_of(key, &point))
+            }
             // Hexadecimal digits may be uppercase.
             Some(actual) => actual.eq_ignore_ascii_case(value),
             None => false,
@@ -167,7 +170,7 @@ fn add_condition(request: &mut FindKey, name: &str, value: &str) -> bool {
         }
         "ec-point" => {
             // An EC key keeps its point in `modulus`.
-            request.modulus = hexadecimal_bytes(value).map(attributes::octet_string_content);
+            request.modulus = hexadecimal_bytes(value).map(attributes::bare_point);
             false
         }
         _ => false,

@@ -84,3 +84,27 @@ fn new_key_accepts_token_class_and_type_only_if_they_match() {
         }
     }
 }
+
+#[test]
+fn ed25519_point_is_printed_as_a_public_key_and_found_in_both_forms() {
+    let cluster = Cluster::with_cluster_file("fips_mode = false");
+    cluster.scratch.write("key.pem", keys::file("ed25519.pub"));
+    let import = "key import pem --path key.pem --key-type-class ec-public --label k";
+    let printed = cluster.succeed(OWNER, import).text_at("/data/key/attributes/ec-point");
+    let (_, public_key) = keys::der("ed25519");
+    assert_eq!(printed, format!("0x{}", base16ct::lower::encode_string(&public_key)));
+
+    let point = printed.strip_prefix("0x302a300506032b6570032100").unwrap();
+    for (value, count) in [
+        (printed.clone(), 1),
+        (printed.to_uppercase(), 1),
+        (format!("0x0420{point}"), 1),
+        (format!("0x{point}"), 0),
+        // The same point as an X25519 key.
+        (format!("0x302a300506032b656e032100{point}"), 0),
+        (String::from("0x30"), 0),
+    ] {
+        let found = cluster.succeed(OWNER, &format!("key list --filter attr.ec-point={value}"));
+        assert_eq!(found.json["data"]["total_key_count"], count, "{value}");
+    }
+}
