@@ -246,11 +246,11 @@ fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Result<PairKind
     Ok(token.client.rsa_pair(modulus_bits, exponent)?)
 }
 
-/// Looks up an ML-DSA parameter set. CloudHSM numbers them from 1.
+/// Looks up an ML-DSA parameter set.
 fn ml_dsa_pair(requested: CK_ULONG) -> Result<PairKind> {
-    for (number, set) in (1..).zip(PARAMETER_SETS.iter()) {
-        if requested == number {
-            return Ok(PairKind::MlDsa(*set));
+    for set in PARAMETER_SETS {
+        if requested == CK_ULONG::from(vendor::parameter_set_number(set)) {
+            return Ok(PairKind::MlDsa(set));
         }
     }
     Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, "CKA_CLOUDHSM_PARAMETER_SET must be 1, 2 or 3"))

@@ -17,6 +17,7 @@ use super::key_kind::KeyKind;
 use super::mechanisms;
 use super::rules::Rules;
 use super::template::{boolean_attribute, boolean_type};
+use super::vendor;
 
 /// Maps the object handles that PKCS#11 programs see to the HSM's own handles for keys and
 /// certificates.
@@ -181,6 +182,9 @@ fn encode_attribute(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> V
             PublicKey::from_point(&ED25519, &key.modulus).map(|key| key.der).unwrap_or_default()
         }
         CKA_EC_POINT => octet_string(&key.modulus),
+        vendor::PARAMETER_SET => {
+            number(key.parameter_set().map_or(0, vendor::parameter_set_number))
+        }
         CKA_VALUE_LEN => number(key.value_length),
         CKA_CHECK_VALUE => key.check_value.to_vec(),
         _ => match boolean_attribute(attribute) {

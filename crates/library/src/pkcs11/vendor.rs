@@ -2,6 +2,7 @@
 //! PKCS#11 constant plus 0x80000000.
 
 use cryptoki_sys::{CK_ATTRIBUTE_TYPE, CK_EC_KDF_TYPE, CK_KEY_TYPE, CK_MECHANISM_TYPE, CK_ULONG};
+use kmu_hsm::crypto::ml_dsa::ParameterSet;
 
 /// The NIST SP 800-108 KDF in counter mode.
 pub const SP800_108_COUNTER_KDF: CK_MECHANISM_TYPE = 0x8000_0001;
@@ -28,7 +29,7 @@ pub const DES3_NIST_WRAP: CK_MECHANISM_TYPE = 0x8000_8000;
 
 /// The `CKA_KEY_TYPE` value for ML-DSA keys.
 pub const ML_DSA_KEY: CK_KEY_TYPE = 0x8000_004a;
-/// The parameter set of an ML-DSA key: 1 to 3 for ML-DSA-44, 65 and 87.
+/// The parameter set of an ML-DSA key.
 pub const PARAMETER_SET: CK_ATTRIBUTE_TYPE = 0x8000_061d;
 
 /// The vendor bit that CloudHSM adds to the standard `CKD_*` constants.
@@ -44,3 +45,12 @@ pub const CONTEXT: CK_ULONG = 6;
 pub const LENGTH_FORMAT: CK_ULONG = 7;
 /// Raw fixed input, used in place of the label, zero byte and context.
 pub const BYTE_ARRAY: CK_ULONG = 8;
+
+/// The value of [`PARAMETER_SET`] for `set`.
+pub fn parameter_set_number(set: ParameterSet) -> u32 {
+    match set {
+        ParameterSet::MlDsa44 => 1,
+        ParameterSet::MlDsa65 => 2,
+        ParameterSet::MlDsa87 => 3,
+    }
+}

@@ -20,6 +20,7 @@ crate::child::programs![
     print_return_codes,
     create_user_as_security_officer,
     list_mechanisms,
+    read_parameter_sets,
     generate_keys_of_many_types,
     check_unsupported_keys_are_hidden
 ];
@@ -638,6 +639,41 @@ fn list_mechanisms() {
     list.sort_unstable();
     println!();
     list.iter().for_each(|number| println!("host: {number:#x}"));
+}
+
+#[test]
+fn parameter_set_is_readable_only_on_ml_dsa_keys() {
+    for behavior in ["aws-5", "standard"] {
+        let home = tempfile::tempdir().unwrap();
+        assert_eq!(run(read_parameter_sets, home.path(), behavior), "done", "{behavior}");
+    }
+}
+
+fn read_parameter_sets() {
+    const PARAMETER_SET: CK_ATTRIBUTE_TYPE = 0x8000_061d;
+    const ML_DSA_KEY_PAIR_GEN: CK_MECHANISM_TYPE = 0x8000_001c;
+
+    let (library, session) = Library::begin();
+    let read = |key| {
+        let mut value: CK_ULONG = 0;
+        let mut attribute = CK_ATTRIBUTE {
+            type_: PARAMETER_SET,
+            pValue: (&raw mut value).cast(),
+            ulValueLen: size_of::<CK_ULONG>().try_into().unwrap(),
+        };
+        let code = call!(library, C_GetAttributeValue(session, key, &mut attribute, 1));
+        library::checked(code).map(|()| value)
+    };
+
+    for set in 1..=3 {
+        let template = [(PARAMETER_SET, &CK_ULONG::to_ne_bytes(set)[..])];
+        let (public, private) =
+            library.generate_both(session, ML_DSA_KEY_PAIR_GEN, &template, &template).unwrap();
+        assert_eq!([read(public), read(private)], [Ok(set); 2]);
+        assert_eq!(count_matching_objects(library, session, &template), 2);
+    }
+    assert_eq!(read(library.make_pair(session).unwrap()), Err(TYPE));
+    println!("\nhost: done");
 }
 
 #[test]
