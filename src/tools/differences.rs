@@ -5,7 +5,7 @@ use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::key::{Class, Key, KeyType};
 
-use super::{cloudhsm_mgmt_util, key_mgmt_util};
+use super::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Severity {
@@ -35,7 +35,7 @@ pub struct KnownDifference {
     pub text: &'static str,
 }
 
-pub const DIFFERENCES: [KnownDifference; 16] = [
+pub const DIFFERENCES: [KnownDifference; 18] = [
     KnownDifference {
         difference: Difference::Quotes,
         tool: Some(key_mgmt_util::NAME),
@@ -114,6 +114,20 @@ pub const DIFFERENCES: [KnownDifference; 16] = [
         scope: Scope::Run,
         text: "the real key_mgmt_util waits forever for -min_srv, but kmu gave up after a \
                simulated hour; add -timeout",
+    },
+    KnownDifference {
+        difference: Difference::TooManySharedUsers,
+        tool: Some(cloudhsm_cli::NAME),
+        severity: Severity::Warning,
+        scope: Scope::Run,
+        text: "the real cloudhsm-cli shares a key with at most seven users; share it with fewer",
+    },
+    KnownDifference {
+        difference: Difference::OmittedDataType,
+        tool: Some(cloudhsm_cli::NAME),
+        severity: Severity::Warning,
+        scope: Scope::Run,
+        text: "the real cloudhsm-cli requires --data-type with ed25519ph; add --data-type raw",
     },
     KnownDifference {
         difference: Difference::AutomaticLogin,

@@ -3,6 +3,7 @@
 
 mod changes;
 mod clients;
+mod cloudhsm_cli;
 mod copy;
 mod environment;
 mod explanations;

@@ -1,13 +1,14 @@
 //! Describes a command for the report of `kmu run`.
 
-use clap::{Arg, Command, ValueHint};
+use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, Command, ValueHint};
 
 use super::commands::prompt_commands;
 use super::completion::{CommandWords, command_of, option_of, takes_several};
 use super::secrecy::secrecy;
 use crate::shell::input::words::Word;
 use crate::shell::journal::{self, Replaced, ValueKind};
-use kmu_cluster_setup::run::journal::{Argument, allow_messages, is_kept};
+use kmu_cluster_setup::run::journal::{Argument, Difference, allow_messages, is_kept};
 
 /// The options whose values are data.
 const DATA_OPTIONS: [&str; 4] = ["aad", "data", "iv", "signature"];
@@ -65,6 +66,17 @@ pub fn note_parsed(words: &[Word]) {
         follows_password_option = argument == password_option;
     }
     allow_messages();
+}
+
+/// Notes an `ed25519ph` command that relies on the default of `--data-type`, which AWS lacks.
+pub fn note_omitted_data_type(matches: &ArgMatches) {
+    if let Some(("crypto", crypto)) = matches.subcommand()
+        && let Some((_, sign_or_verify)) = crypto.subcommand()
+        && let Some(("ed25519ph", options)) = sign_or_verify.subcommand()
+        && options.value_source("data_type") == Some(ValueSource::DefaultValue)
+    {
+        journal::note_difference(super::NAME, Difference::OmittedDataType);
+    }
 }
 
 /// Splits each `--option=value` into two words, so that both spellings give the same report.

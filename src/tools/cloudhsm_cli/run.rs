@@ -206,6 +206,7 @@ fn run_command(
     }
 
     super::journal::note_parsed(&words);
+    super::journal::note_omitted_data_type(&matches);
     let mut succeeded = false;
     run_standalone(presentation, |console| {
         succeeded = clusters.execute(console, command, fault_name, LoginSource::Environment);

@@ -115,6 +115,7 @@ struct ParsedLine {
     cluster_id: Option<String>,
     /// The combined failure, if several values are invalid.
     invalid_values: Option<Failure>,
+    matches: clap::ArgMatches,
 }
 
 /// Parses a command typed at the prompt. `words` doesn't include the program name.
@@ -133,6 +134,7 @@ fn parse(words: &[Word], client: &Client, persona: Persona) -> Result<ParsedLine
         fault_name,
         cluster_id: matches.get_one::<String>("cluster_id").cloned(),
         invalid_values: invalid_values::combined_failure(&matches, client),
+        matches,
     })
 }
 
@@ -222,6 +224,7 @@ impl Tool for CloudhsmCli {
         }
 
         journal::note_parsed(&words);
+        journal::note_omitted_data_type(&line.matches);
         let succeeded =
             self.execute(line.command, line.fault_name, line.cluster_id.as_deref(), console);
         if succeeded { LineOutcome::Ran(ReturnCode::SUCCESS) } else { LineOutcome::Refused }

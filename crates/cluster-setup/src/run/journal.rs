@@ -199,6 +199,10 @@ pub enum Difference {
     CustomIv,
     /// A generated RSA private key happened to have a length that can be wrapped without padding.
     UnpaddedRsaWrap,
+    /// A key was shared with more users than the real tool allows.
+    TooManySharedUsers,
+    /// `--data-type` was omitted where the real tool requires it.
+    OmittedDataType,
 }
 
 /// Whether this process uses the cluster of a run.

@@ -1,6 +1,7 @@
 //! The `key generate-asymmetric-pair` command.
 
 use super::require_approvals;
+use super::share::note_shared_users;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::DescribedKey;
 use crate::tools::cloudhsm_cli::new_key::{FixedAttributes, template};
@@ -124,6 +125,7 @@ impl GeneratePair {
         let PairTemplates { public, private } = pair_options.templates(context, kind)?;
         let mut request = context.begin(Operation::Create);
         let created = request.generate_key_pair(kind, &public, &private).into_result()?;
+        note_shared_users(context, private.shared_with.len());
 
         let described = context.describe(&[created.public, created.private])?;
         let Ok([public_key, private_key]) = <[DescribedKey; 2]>::try_from(described) else {

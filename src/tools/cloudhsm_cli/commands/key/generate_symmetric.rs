@@ -1,6 +1,7 @@
 //! The `key generate-symmetric` command.
 
 use super::NewSecretKey;
+use super::share::note_shared_users;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use kmu_hsm::key::{Class, KeyType};
 
@@ -33,6 +34,7 @@ impl GenerateSymmetric {
 
         let mut request = context.begin(Operation::Create);
         let handle = request.generate_key(key_type, length, &template).into_result()?;
+        note_shared_users(context, template.shared_with.len());
         success(context.describe_one(handle)?)
     }
 }

@@ -3,8 +3,12 @@
 use super::Selection;
 use crate::tools::cloudhsm_cli::commands::Role;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
+use kmu_cluster_setup::run::journal::{self, Difference};
 use kmu_hsm::key::Key;
-use kmu_hsm::names::UserId;
+use kmu_hsm::names::{Handle, UserId};
+
+/// The most users that AWS's guide allows a key to be shared with, besides its owner.
+const MAX_AWS_SHARED_USERS: usize = 7;
 
 #[derive(Args)]
 pub struct Share {
@@ -22,7 +26,16 @@ pub struct Share {
 
 impl Share {
     pub fn share(self, context: &mut Context<'_>) -> CommandResult {
-        self.set_shared(context, true)?;
+        let handle = self.set_shared(context, true)?;
+
+        if journal::is_kept()
+            && let Some(key) =
+                context.connection.session().begin_without_fault().describe_key(handle).value
+            && let Ok(users) = context.users_on_any_node()
+        {
+            let remaining = key.shared_with.iter().filter(|id| users.contains_key(id));
+            note_shared_users(context, remaining.count());
+        }
         done("Key shared successfully")
     }
 
@@ -31,7 +44,8 @@ impl Share {
         done("Key unshared successfully")
     }
 
-    fn set_shared(self, context: &mut Context<'_>, is_shared: bool) -> Result<(), Failure> {
+    /// Shares or unshares the selected key, and returns its handle.
+    fn set_shared(self, context: &mut Context<'_>, is_shared: bool) -> Result<Handle, Failure> {
         if !matches!(self.role, Role::CryptoUser) {
             return Err(Failure::new("Keys can be shared with crypto users only."));
         }
@@ -48,7 +62,14 @@ impl Share {
             context.approve(self.key.approval.as_deref())?;
             context.begin(Operation::Set).share_key(key.handle, user, is_shared).into_result()?;
         }
-        Ok(())
+        Ok(key.handle)
+    }
+}
+
+/// Tells `kmu run` if a key is now shared with more users than AWS allows.
+pub fn note_shared_users(context: &Context<'_>, count: usize) {
+    if count > MAX_AWS_SHARED_USERS {
+        context.note_difference(Difference::TooManySharedUsers);
     }
 }
 

@@ -1,6 +1,7 @@
 //! The `key unwrap` command.
 
 use super::mechanism::{GcmArgs, OaepArgs, hexadecimal, plain};
+use super::share::note_shared_users;
 use super::{NewSecretKey, Selection};
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::error_hints;
@@ -134,6 +135,7 @@ impl UnwrapArgs {
             return Err(Failure::from(answer.status).advising(hint));
         }
         let handle = answer.into_result()?;
+        note_shared_users(context, template.shared_with.len());
         success(context.describe_one(handle)?)
     }
 }
