@@ -171,7 +171,12 @@ fn translation_never_takes_a_name_for_a_key_reference() {
             assert!(script.contains("key-reference=") && !script.contains("TODO"), "{script}");
         }
     }
-    for handle in ["`lookup me@example.com`", "\"${KEYS[me@example.com]}\"", "\"${KEY@P}\""] {
+    for handle in [
+        "`lookup me@example.com`",
+        "\"${KEYS[me@example.com]}\"",
+        "\"${KEY@P}\"",
+        "\"${entry%@*}\"",
+    ] {
         let [single_command, ..] = translate(handle);
         assert!(single_command.contains(&format!("key-reference={handle}")), "{single_command}");
     }
