@@ -89,3 +89,17 @@ fn private_key_import_and_export_fail_if_the_wrapping_key_lacks_a_needed_attribu
         assert_eq!(scratch.path("copy.pem").exists(), exports);
     }
 }
+
+#[test]
+fn unsuitable_wrapping_key_is_blamed_before_the_lack_of_padding() {
+    let scratch = Scratch::new();
+    let keys = "genECCKeyPair -i 2 -l ec\ngenSymKey -t 31 -s 32 -l aes\n\
+                genSymKey -t 21 -s 24 -l des\ngenRSAKeyPair -m 2048 -e 65537 -l rsa";
+    scratch.as_user(&["--strict"], keys);
+
+    for (key, hint) in [("aes", "-m 6"), ("des", "wrapping key"), ("rsa", "wrapping key")] {
+        let line = format!("wrapKey -k @ec -w @{key} -m 5 -out wrapped\n");
+        let errors = scratch.run(&["--login"], line).stderr();
+        assert!(errors.contains(hint) && errors.lines().count() == 1, "{key}: {errors}");
+    }
+}

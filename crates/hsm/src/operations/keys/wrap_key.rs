@@ -91,7 +91,9 @@ impl Admitted<'_> {
             }
             plaintext.extend_from_slice(&exported.material);
 
+            // Padding wouldn't help a wrapping key of another type, which `wrap` rejects below.
             if method.mechanism == Mechanism::NistAesWrapNoPad
+                && matches!(wrapping_secret, WrappingSecret::Aes(_))
                 && !plaintext.len().is_multiple_of(BLOCK_LENGTH)
             {
                 return Err(Reason::UnalignedKey.into());
