@@ -74,12 +74,8 @@ impl Question {
         }
 
         // The line itself may contain a password.
-        let what = match name {
-            Some(name) => format!("a {name} line"),
-            None => String::from("a line"),
-        };
         console.warn(&format!(
-            "{what} is read as an invalid answer and doesn't run; first answer {:?}",
+            "a line is read as an invalid answer and doesn't run; first answer {:?}",
             self.prompt()
         ));
         if name.is_none() && line.split_whitespace().nth(1).is_some_and(is_comment) {

@@ -7,7 +7,7 @@ use crate::support::rng::{Rng, repetitions};
 use crate::support::{LOGIN, Scratch};
 
 const OFFICER: &str = "loginHSM CO admin admin_pwd";
-const WARNING: &str = "is read as an invalid answer and doesn't run";
+const WARNING: &str = "a line is read as an invalid answer and doesn't run";
 
 fn run(options: &[&str], lines: &str) -> (i32, String, String) {
     let arguments = [options, &["--ephemeral", "cloudhsm_mgmt_util"]].concat();
