@@ -49,6 +49,12 @@ const MGMT_UTIL: &[Use] = &[
     },
 ];
 
+/// Each tool's prompt, and output that only a successful command with a `KEY` prints in that tool.
+const SUCCESSES: [(&str, &[&str]); 2] = [
+    ("Command:", &["Cfm3Sign returned: 0x00", "Key Wrapped", "public key is written"]),
+    ("aws-cloudhsm>", &["OBJ_ATTR_LABEL", "shareKey success", "setAttribute success"]),
+];
+
 const FAULTS: [&str; 5] = [
     "node 1 read_only",
     "any: code 0xbb times 2",
@@ -98,9 +104,12 @@ fn name_and_handle_are_interchangeable() {
         all_output += &named.concat();
     }
 
-    for expected in
-        ["returned: 0x00", "0xa8", "Owned by user", "shareKey success", "0xbb", "Key Handle : 1"]
-    {
+    for (prompt, successes) in SUCCESSES {
+        let replies = all_output.split(prompt);
+        let count = replies.filter(|reply| successes.iter().any(|it| reply.contains(it))).count();
+        assert!(count > 0, "no command with a name succeeded at {prompt}");
+    }
+    for expected in ["0xa8", "Owned by user", "shareKey success", "0xbb", "Key Handle : 1"] {
         assert!(all_output.contains(expected), "{expected}");
     }
 }
