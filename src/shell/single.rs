@@ -78,7 +78,7 @@ impl Shell {
     /// Records and runs a command that is already split into arguments.
     fn run_words(&mut self, words: &[Word]) -> io::Result<LineOutcome> {
         self.console.record_command(&words::join(words), &*self.tool)?;
-        self.run_split(words, Quoting::Unquoted)
+        self.run_split(words, &Quoting::default())
     }
 }
 

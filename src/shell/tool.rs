@@ -129,6 +129,12 @@ pub trait Tool {
         false
     }
 
+    /// Returns an error message if one of the command's flags has become a value, or part of one.
+    /// The words at the indexes in `quoted` are meant literally.
+    fn lost_flag(&self, _words: &[Word], _quoted: &[usize]) -> Option<String> {
+        None
+    }
+
     /// Masks the words in a comment that look like passwords.
     fn masked_comment(&self, text: &str) -> String;
 
@@ -268,6 +274,11 @@ pub trait Console {
     /// Whether the input has turned out to be a golden test, and the cluster is a stored one.
     fn is_misplaced_test(&self) -> bool {
         false
+    }
+
+    /// The message from [`Tool::lost_flag`], if `--strict` forbids running the current command.
+    fn lost_flag(&self) -> Option<String> {
+        None
     }
 
     /// The recorder, if the session is being recorded.

@@ -34,6 +34,7 @@ mod key_names;
 mod key_view;
 mod line_editor;
 mod login_limits;
+mod lost_flags;
 mod masked_objects;
 mod messages;
 mod mgmt_util;

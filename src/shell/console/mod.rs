@@ -442,6 +442,10 @@ impl Console for ShellConsole {
         self.is_misplaced_test
     }
 
+    fn lost_flag(&self) -> Option<String> {
+        self.line.lost_flag.clone()
+    }
+
     fn recorder(&mut self) -> Option<&mut Recorder> {
         self.recorder.as_mut()
     }

@@ -20,18 +20,20 @@ pub enum SplitError {
     TooManyWords,
 }
 
-/// Whether a line has a quoted word, which the real tools don't support.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Quoting {
-    Quoted,
-    Unquoted,
+/// How a line uses quotes, which the real tools don't support.
+#[derive(Default)]
+pub(crate) struct Quoting {
+    pub has_quotes: bool,
+    /// The indexes of the words that are quoted as a whole.
+    pub quoted_words: Vec<usize>,
 }
 
 impl Quoting {
     pub fn of(line: &str) -> Self {
         // Only an opening quote can make a word differ from what was typed.
         let has_quotes = line.split(' ').any(|word| word.starts_with(['"', '\'']));
-        if has_quotes { Self::Quoted } else { Self::Unquoted }
+        let quoted_words = if has_quotes { last_word(line).quoted_words } else { Vec::new() };
+        Self { has_quotes, quoted_words }
     }
 }
 
@@ -41,7 +43,7 @@ impl Quoting {
 /// The real tools' rules for quotes are unknown, so kmu follows other shells: between double
 /// quotes, `\"` is a quote.
 pub fn split(line: &str) -> Result<Vec<Word>, SplitError> {
-    let LastWord { before: mut words, start, text, open_quote } = last_word(line);
+    let LastWord { before: mut words, start, text, open_quote, .. } = last_word(line);
     if open_quote.is_some() {
         return Err(SplitError::OpenQuote);
     }
@@ -65,6 +67,8 @@ pub struct LastWord {
     /// The word without its quotes.
     pub text: Word,
     pub open_quote: Option<char>,
+    /// The indexes of the words that are quoted as a whole.
+    quoted_words: Vec<usize>,
 }
 
 /// Parses a partly typed line into its last word and the words before it. The rules are those of
@@ -74,12 +78,17 @@ pub fn last_word(line: &str) -> LastWord {
     let mut start = 0;
     let mut text = Word::default();
     let mut open_quote = None;
+    let mut quoted_words = Vec::new();
 
-    let mut characters = line.char_indices();
+    let mut characters = line.char_indices().peekable();
     while let Some((offset, character)) = characters.next() {
         if let Some(quote) = open_quote {
             if character == quote {
                 open_quote = None;
+                let ends_word = matches!(characters.peek(), None | Some((_, ' ')));
+                if ends_word {
+                    quoted_words.push(before.len());
+                }
             } else if quote == '"' && line[offset..].starts_with(ESCAPED_QUOTE) {
                 // `character` is the backslash, so consume the quote as well.
                 characters.next();
@@ -102,7 +111,7 @@ pub fn last_word(line: &str) -> LastWord {
             _ => text.push(character),
         }
     }
-    LastWord { before, start, text, open_quote }
+    LastWord { before, start, text, open_quote, quoted_words }
 }
 
 /// Puts a word in quotes if [`split`] needs them to read it back.
@@ -186,6 +195,12 @@ mod tests {
             Ok(vec![r"a\b".into(), r"c\".into(), r#"d\"e"#.into()])
         );
         assert_eq!(split_plain("-l 'open"), Err(SplitError::OpenQuote));
+    }
+
+    #[test]
+    fn word_is_quoted_as_a_whole_only_if_it_ends_at_its_closing_quote() {
+        let line = r#"a  'b c' ''d e'f' "g\" h" 'i'j ''"#;
+        assert_eq!(Quoting::of(line).quoted_words, [1, 4, 6]);
     }
 
     #[test]

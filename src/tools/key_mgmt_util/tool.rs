@@ -128,8 +128,10 @@ impl Tool for KeyMgmtUtil {
             return outcome;
         }
 
-        for warning in self.hints.warnings(words) {
-            console.advise(&warning);
+        if console.lost_flag().is_none() {
+            for warning in self.hints.warnings(words) {
+                console.advise(&warning);
+            }
         }
         if let Some(recorder) = console.recorder() {
             recorder.note_approvals(approval_files(words));
@@ -214,6 +216,23 @@ impl Tool for KeyMgmtUtil {
     fn has_trailing_comment(&self, words: &[Word]) -> bool {
         let values: Vec<_> = flag_values(words).map(|(at, _)| at).collect();
         self.inspection(words).is_none() && has_trailing_comment(words, &values)
+    }
+
+    fn lost_flag(&self, words: &[Word], quoted: &[usize]) -> Option<String> {
+        // A password may look like a flag, and a login that has lost one fails by itself.
+        if self.is_login(words) {
+            return None;
+        }
+
+        let command = commands::find(words.first()?)?;
+        for (at, flag) in flag_values(words) {
+            if !quoted.contains(&at)
+                && let Some(reason) = hints::lost_flag(command, flag, &words[at])
+            {
+                return Some(reason);
+            }
+        }
+        None
     }
 
     fn masked_comment(&self, text: &str) -> String {

@@ -57,8 +57,17 @@ fn parse_and_run(
 ) -> Result<ReturnCode, Usage> {
     let session = &*context.session;
     let session_for_names = is_extended.then_some(session);
-    let arguments =
-        parse(command, words, session.fips_mode(), session.vendor(), session_for_names)?;
+    let parsed = parse(command, words, session.fips_mode(), session.vendor(), session_for_names);
+
+    if let Some(reason) = context.console.lost_flag() {
+        if parsed.is_ok() {
+            return Err(Usage::with_reason(reason));
+        }
+        // The real tool rejects this line too, so its response stays as it is.
+        context.console.warn(&reason);
+    }
+
+    let arguments = parsed?;
     for file in arguments.unreadable_files() {
         context.show(&Reply::UnreadableFile(file.clone()));
     }

@@ -159,6 +159,11 @@ impl Command {
         self.flags.iter().find(|flag| flag.declaration().name == name).copied()
     }
 
+    /// Whether `word` is `-h` or one of this command's flags.
+    pub fn is_flag(&self, word: &str) -> bool {
+        word == "-h" || self.flag(word).is_some()
+    }
+
     /// Groups the words after the command's name as the real tool does: only a switch stands
     /// alone. Any other word takes the next one with it, even `-h`, an unknown word, or a switch
     /// that is repeated although it may not be.
