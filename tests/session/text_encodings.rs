@@ -242,3 +242,61 @@ fn non_breaking_space_in_a_password_file_is_reported() {
     let errors = Finished(command.output().unwrap()).stderr();
     assert!(errors.contains("KMU_PASSWORD_FILE has a non-breaking space"), "{errors}");
 }
+
+#[test]
+fn carriage_return_before_a_flag_is_dropped_from_the_first_line_as_from_any_other() {
+    let script = "genSymKey -t 31 -s 32 -l a -id sn-1\r -nex\n\
+                  genSymKey -t 31 -s 32 -l b -id sn-2\r -nex\n$ keys\n";
+    for mode in [&[][..], &["scriptfile", "script"]] {
+        let run = |bytes: Vec<u8>| {
+            let scratch = Scratch::new();
+            scratch.write("script", &bytes);
+            scratch.run(&[&["--ephemeral", "--login", "--strict"], mode].concat(), bytes)
+        };
+        let expected = run(script.replace('\r', "").into()).succeeded();
+
+        for bytes in [script.into(), utf8_with_bom(script), utf16(script)] {
+            let finished = run(bytes);
+            assert_eq!(finished.succeeded(), expected);
+            assert_eq!(finished.stderr().matches("carriage return (CR)").count(), 2);
+        }
+    }
+}
+
+#[test]
+fn files_with_cr_line_endings_work_with_and_without_a_final_line_feed() {
+    let script = "# kmu: --login\rgenSymKey -t 31 -s 32 -l a\rfindKey -l a";
+    let pem = String::from_utf8(keys::file("rsa.pub")).unwrap();
+    let pem = pem.trim_end().replace('\n', "\r");
+
+    for ending in ["", "\r", "\n", "\r\n"] {
+        let scratch = Scratch::new();
+        let save = |name, text: &str| scratch.write(name, format!("{text}{ending}"));
+        let run = |options: &[&str], input: &str| {
+            let arguments = [&["--ephemeral", "--login", "--strict"], options].concat();
+            scratch.run(&arguments, format!("{input}{ending}"))
+        };
+
+        save("a.kmu", script);
+        scratch.run(&["test", "--bless", "a.kmu"], "").succeeded();
+        for output in [
+            run(&[], script).succeeded(),
+            run(&["scriptfile", "a.kmu"], "").succeeded(),
+            scratch.read("a.golden"),
+        ] {
+            assert!(output.contains("Total number of keys present 1"), "{ending:?}: {output}");
+        }
+
+        save("cluster", "# RC4 needs this.\rfips_mode = false");
+        run(&["--cluster", "cluster"], "genSymKey -t 18 -s 16 -l a").succeeded();
+
+        save("faults", "# The search fails.\rfind: code 0xbc");
+        let failed = run(&["--faults", "faults"], "findKey").stdout();
+        assert!(failed.contains("Cfm3FindKey returned: 0xbc"), "{ending:?}: {failed}");
+
+        for heading in ["", "The release key\r"] {
+            save("key.pem", &format!("{heading}{pem}"));
+            run(&[], "importPubKey -f key.pem -l a").succeeded();
+        }
+    }
+}

@@ -5,7 +5,8 @@
 //! - UTF-16 is accepted if it has a byte-order mark, as in files written by PowerShell's `>`.
 //! - Anything else must be UTF-8. Otherwise, the error reports the first invalid line. PEM key
 //!   files aren't checked for this.
-//! - Lines end with LF or CRLF. If the first line ends with a bare CR, every CR ends a line.
+//! - Lines end with LF or CRLF. If the first line ends with a bare CR, every CR ends a line. A CR
+//!   before a flag such as `-nex` doesn't count, because it belongs to a value from a CRLF file.
 
 use std::io::{self, Read};
 use std::ops::Range;
@@ -62,6 +63,27 @@ enum LineEnd {
     LineFeed,
     /// A bare CR, which is converted to LF.
     CarriageReturn,
+}
+
+impl LineEnd {
+    /// Detects the line ending from the bytes that start at the first CR or LF. Reads no more than
+    /// necessary, because the writer may be waiting for a response.
+    fn detect(mut next_byte: impl FnMut() -> io::Result<Option<u8>>) -> io::Result<Self> {
+        let mut byte = next_byte()?;
+        while byte == Some(b'\r') {
+            byte = next_byte()?;
+        }
+        if byte == Some(b'\n') {
+            return Ok(Self::LineFeed);
+        }
+
+        while byte == Some(b' ') {
+            byte = next_byte()?;
+        }
+        // The letter distinguishes a flag from `-----BEGIN`.
+        let is_flag = byte == Some(b'-') && matches!(next_byte()?, Some(b'a'..=b'z'));
+        Ok(if is_flag { Self::LineFeed } else { Self::CarriageReturn })
+    }
 }
 
 /// A byte that never occurs in UTF-8. It replaces invalid UTF-16, so that the later UTF-8 check
@@ -182,41 +204,31 @@ impl<R: Read> Utf8<R> {
         Ok(length)
     }
 
-    /// Detects the line ending from the first line break in `text`. If that break is a run of CRs
-    /// at the end of `text`, reads ahead to the next byte that isn't a CR.
+    /// Detects the line ending from the first line break in `text`, if it has one. Reads ahead if
+    /// `text` ends too soon to tell.
     fn find_line_end(&mut self, text: &[u8]) -> io::Result<Option<LineEnd>> {
         let Some(start) = text.iter().position(|byte| b"\r\n".contains(byte)) else {
             return Ok(None);
         };
 
-        let after_returns = match text[start..].iter().find(|byte| **byte != b'\r') {
-            Some(byte) => Some(*byte),
-            None => self.peek_past_carriage_returns()?,
-        };
-        match after_returns {
-            Some(b'\n') => Ok(Some(LineEnd::LineFeed)),
-            _ => Ok(Some(LineEnd::CarriageReturn)),
-        }
-    }
-
-    /// Returns the next byte that isn't a CR, if any, without consuming input.
-    fn peek_past_carriage_returns(&mut self) -> io::Result<Option<u8>> {
+        let mut received = text[start..].iter();
         let mut peeked = Vec::new();
-        let next = loop {
+        let line_end = LineEnd::detect(|| {
+            if let Some(&byte) = received.next() {
+                return Ok(Some(byte));
+            }
             let mut buffer = [0];
             if self.decode(&mut buffer)? == 0 {
-                break None;
+                return Ok(None);
             }
             let [byte] = buffer;
             peeked.push(byte);
-            if byte != b'\r' {
-                break Some(byte);
-            }
-        };
+            Ok(Some(byte))
+        })?;
 
         // Put the bytes back for the next read.
         self.ready.splice(..0, peeked);
-        Ok(next)
+        Ok(Some(line_end))
     }
 }
 
@@ -344,10 +356,15 @@ mod tests {
             ("# a\r\rb", "# a\n\nb"),
             ("a\r", "a\n"),
             ("\r", "\n"),
+            ("a\rb\r\n", "a\nb\n\n"),
+            ("a\r-----BEGIN\r", "a\n-----BEGIN\n"),
+            ("a\r - b\r-c", "a\n - b\n-c"),
+            ("a\r -", "a\n -"),
             // In these cases the first line ends with LF or CRLF, so no CR may be converted.
             ("a\r\nb\r\n", "a\r\nb\r\n"),
             ("a\r\r\nb\r", "a\r\r\nb\r"),
             ("a\nb\rc\n", "a\nb\rc\n"),
+            ("a -id x\r -nex\nb\r\n", "a -id x\r -nex\nb\r\n"),
         ] {
             assert_eq!(text(saved.as_bytes()).unwrap().as_str(), expected, "{saved:?}");
             assert_eq!(text(&utf16(saved, u16::to_be_bytes)).unwrap().as_str(), expected);
@@ -382,6 +399,32 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn first_carriage_return_ends_a_line_unless_a_flag_follows(
+            before in "[a-z é-]{0,8}\r{1,2} {0,3}",
+            (next, is_flag) in prop_oneof![
+                ("-[a-z]", Just(true)),
+                ("[a-z#é]|-[-A-Z0-9 é\r\n]", Just(false)),
+            ],
+            rest in "[a-z \r\n-]{0,8}",
+            chunk_length in 1..20_u64,
+        ) {
+            let saved = [before, next, rest].concat();
+            let expected = if is_flag { saved.clone() } else { saved.replace('\r', "\n") };
+
+            for bytes in [
+                saved.clone().into_bytes(),
+                format!("\u{feff}{saved}").into_bytes(),
+                utf16(&saved, u16::to_le_bytes),
+                utf16(&saved, u16::to_be_bytes),
+            ] {
+                let mut reader = Utf8::new(bytes.as_slice());
+                let mut read = Vec::new();
+                while reader.by_ref().take(chunk_length).read_to_end(&mut read).unwrap() > 0 {}
+                prop_assert_eq!(read, expected.as_bytes());
+            }
+        }
+
         #[test]
         fn input_without_byte_order_mark_or_carriage_return_is_unchanged(bytes: Vec<u8>) {
             let is_marked = BYTE_ORDER_MARKS.iter().any(|(mark, _)| bytes.starts_with(mark));
