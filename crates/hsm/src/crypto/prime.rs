@@ -146,7 +146,7 @@ fn sign_prehash<C: PrimeOrder>(
     aws_lc: Option<aws_lc_ec::AwsLcCurve>,
 ) -> Result<(Vec<u8>, Vec<u8>), Error> {
     let secret = Zeroizing::new(scalar::<C>(secret)?);
-    let hash = reduce::<C>(hash);
+    let hash = reduce::<C>(&leftmost_bits(hash, Scalar::<C>::NUM_BITS as usize));
 
     loop {
         let nonce = Zeroizing::new(NonZeroScalar::<C>::generate_from_rng(random));
@@ -178,8 +178,23 @@ fn choose_high_or_low<C: PrimeOrder>(s: Scalar<C>, random: &mut dyn CryptoRng) -
     if bool::from(s.is_high()) == wants_high { s } else { -s }
 }
 
-/// Keeps the leftmost bytes of a hash or coordinate, up to the field length, and reduces them
-/// modulo the order.
+/// Shortens a hash to at most `count` bits (FIPS 186-4 section 6.4), and returns them as a
+/// big-endian integer.
+fn leftmost_bits(hash: &[u8], count: usize) -> Vec<u8> {
+    let hash = &hash[..hash.len().min(count.div_ceil(8))];
+    let excess_bits = (8 * hash.len()).saturating_sub(count);
+
+    let mut shifted = Vec::with_capacity(hash.len());
+    let mut previous = 0;
+    for &byte in hash {
+        let [_, low] = (u16::from_be_bytes([previous, byte]) >> excess_bits).to_be_bytes();
+        shifted.push(low);
+        previous = byte;
+    }
+    shifted
+}
+
+/// Keeps the leftmost bytes, up to the field length, and reduces them modulo the order.
 fn reduce<C: CurveArithmetic>(bytes: &[u8]) -> Scalar<C> {
     let mut number = FieldBytes::<C>::default();
     let bytes = &bytes[..bytes.len().min(number.len())];
@@ -268,7 +283,7 @@ fn encode_uncompressed<C: PrimeOrder>(point: &PublicKey<C>) -> Vec<u8> {
 mod tests {
     use std::convert::Infallible;
 
-    use rand_core::{TryCryptoRng, TryRng};
+    use rand_core::{Rng, TryCryptoRng, TryRng};
 
     use super::*;
     use crate::crypto::random;
@@ -296,6 +311,34 @@ mod tests {
                     for_curve!(curve, sign_prehash(&secret, &hash, &mut nonces(), fast));
                 assert_eq!(signature, Ok((r.clone(), s.clone())));
                 assert!(curve.verify_prehash(&point, &hash, &r, &s));
+            }
+        }
+    }
+
+    /// The `ecdsa` crate and AWS-LC each shorten the digest with their own code.
+    #[test]
+    fn signature_of_a_long_digest_is_valid_in_other_implementations() {
+        use PrimeCurve::{K256, P192, P224, P256, P384, P521};
+
+        let mut random = random::from_seed(0, 0);
+        for curve in [P192, P224, P256, P384, P521, K256] {
+            let secret = curve.generate_secret(&mut random);
+            let point = curve.public_point(&secret).unwrap();
+
+            let field_length = secret.len();
+            for length in [field_length - 1, field_length, field_length + 1, 128] {
+                let mut hash = vec![0; length];
+                random.fill_bytes(&mut hash);
+                let case = format!("{curve:?}, {length} bytes");
+
+                let (r, s) = curve.sign_prehash(&secret, &hash, &mut random).unwrap();
+                assert!(curve.verify_prehash(&point, &hash, &r, &s), "{case}");
+
+                if let Some(aws_lc) = curve.aws_lc() {
+                    assert!(aws_lc.verify(&point, &hash, &r, &s).is_some(), "{case}");
+                    let (r, s) = aws_lc.open(&secret).unwrap().sign(&hash).unwrap();
+                    assert!(curve.verify_prehash(&point, &hash, &r, &s), "{case}");
+                }
             }
         }
     }
