@@ -225,6 +225,20 @@ impl Servers {
         &mut self.list[self.selected.unwrap_or(0)].session
     }
 
+    /// Looks something up for a hint, on the first of the command's servers that has a result. No
+    /// fault is triggered.
+    pub(super) fn look_up<T>(
+        &mut self,
+        read: impl Fn(&mut Admitted<'_>) -> Answer<T>,
+    ) -> Option<T> {
+        for number in self.numbers() {
+            if let Some(value) = read(&mut self.list[number].session.begin_without_fault()).value {
+                return Some(value);
+            }
+        }
+        None
+    }
+
     /// Parses the number of a listed server.
     pub(super) fn parse_number(&self, word: &str) -> Option<usize> {
         word.parse().ok().filter(|number| *number < self.count())

@@ -53,3 +53,25 @@ fn user_who_was_deleted_on_one_node_is_listed_and_can_be_unshared() {
         assert_eq!(shared_users(&cluster), ["bob"], "{lines}");
     }
 }
+
+#[test]
+fn unsharing_notes_that_the_user_had_no_share_but_not_under_the_real_name() {
+    let note = "kmu: nothing changed, because the key wasn't shared with alice; key list --verbose \
+                shows each key's users\n";
+    for (cluster, expected) in [(Cluster::new(), note), (Cluster::installed(), "")] {
+        cluster.aes_key("k", "sign=true --share-crypto-users alice bob");
+        let unshare = |user| cluster.run(Some(user), &format!("key unshare {ALICES_SHARE}"));
+
+        let revoked = unshare(OWNER);
+        assert_eq!(revoked.stderr(), "");
+        let repeated = unshare(OWNER);
+        assert_eq!(
+            (repeated.succeeded(), repeated.stderr()),
+            (revoked.succeeded(), expected.into())
+        );
+
+        let refused = unshare(("crypto-user", "bob:example_pwd"));
+        assert_eq!(refused.status(), 1);
+        assert!(!refused.stderr().contains("nothing changed"), "{}", refused.stderr());
+    }
+}

@@ -2,6 +2,8 @@
 
 mod properties;
 
+use std::fs::File;
+
 use crate::support::{Finished, LOGIN, Scratch};
 
 const OFFICER: &str = "loginHSM CO admin admin_pwd";
@@ -57,4 +59,58 @@ fn deleted_user_is_listed_until_unshared_and_a_quorum_must_approve_that() {
     let unshared = share_key(&scratch, "example_user", "6 4 0").stdout();
     assert_eq!(unshared.matches("shareKey success").count(), 3, "{unshared}");
     assert_ne!(info(6), before[0]);
+}
+
+/// Runs `script` in `cloudhsm_mgmt_util`, and returns kmu's hints. Checks that there are none under
+/// the real tool's name, so the script must be repeatable.
+fn hints_for(scratch: &Scratch, options: &[&str], script: &str) -> String {
+    let finished = scratch.run(&[options, &["cloudhsm_mgmt_util"]].concat(), script);
+
+    let mut real_tool = scratch.program(scratch.path("cloudhsm_mgmt_util"));
+    let input = File::open(scratch.write("script", script)).unwrap();
+    let real = Finished(real_tool.args(options).stdin(input).output().unwrap());
+    assert_eq!((finished.status(), real.status(), real.stderr().as_str()), (0, 0, ""));
+    finished.stderr()
+}
+
+#[test]
+fn unsharing_notes_once_that_the_user_had_no_share() {
+    let scratch = Scratch::new();
+    scratch.link("cloudhsm_mgmt_util");
+    scratch.as_user(&["--strict"], "genSymKey -t 31 -s 32 -l r -u 4");
+    let owner = "loginHSM CU example_user example_pwd";
+    let note = "kmu: line 3: nothing changed, because key 6 wasn't shared with user 5; to list the \
+                key's users: getKeyInfo 6\n";
+
+    for (options, lines, expected) in [
+        (&[][..], "listUsers\nshareKey 6 5 0\ny", note),
+        (&[], "server 1\nshareKey 6 5 0\ny", note),
+        (&["--fault", "shareKey: code 0xbc"], "listUsers\nshareKey 6 5 0\ny\nR", note),
+        (&["--fault", "shareKey: code 0xbc"], "shareKey 6 5 0\ny\nI", ""),
+        (&[], "shareKey 6 5 0\nn", ""),
+        (&[], "shareKey 6 3 0\ny\nA", ""),
+        (&[], "shareKey 6 5 1\ny\nshareKey 6 5 0\ny", ""),
+    ] {
+        let script = format!("{owner}\n{lines}\nquit\n");
+        assert_eq!(hints_for(&scratch, options, &script), expected, "{lines}");
+    }
+}
+
+#[test]
+fn refusal_to_delete_an_owner_suggests_a_command_that_lists_the_keys() {
+    let scratch = Scratch::new();
+    scratch.link("cloudhsm_mgmt_util");
+    scratch.as_user(&["--strict"], "genSymKey -t 31 -s 32 -l r");
+
+    let command = "findAllKeys 3 0";
+    let hint = format!(
+        "kmu: line 2: example_user owns the keys that this command marks with (o): {command}\n"
+    );
+    for answers in ["A", "I\nI\nI", "R\nA"] {
+        let script = format!("{OFFICER}\ndeleteUser CU example_user\n{answers}\nquit\n");
+        assert_eq!(hints_for(&scratch, &[], &script), hint);
+    }
+
+    let listing = scratch.run(&["cloudhsm_mgmt_util"], format!("{OFFICER}\n{command}\n"));
+    assert_eq!(listing.succeeded().matches("\n6(o)\n").count(), 3);
 }

@@ -1,6 +1,8 @@
 //! The `createUser`, `changePswd`, `deleteUser`, `unlockUser` and `getUserInfo` commands.
 
 use super::prelude::*;
+use crate::shell::Hint;
+use crate::shell::presentation::Persona;
 use crate::tools::cloudhsm_mgmt_util::commands::login::login_type;
 use crate::tools::cloudhsm_mgmt_util::second_factor::{self, SignedChallenge};
 use crate::tools::user_name;
@@ -35,15 +37,7 @@ pub static CHANGE_PASSWORD: Command = Command {
 
 pub static DELETE: Command = Command {
     operation: Operation::Delete,
-    ..Command::new("deleteUser", &[USER_TYPE, USER_NAME], |context, words| {
-        let type_name = words[0].as_str();
-        let name = words[1].as_str();
-        let Some(user_type) = login_type(type_name) else {
-            return context.reject("invalid user type");
-        };
-        context.print_action(&format!("Deleting user {name}({type_name})"));
-        context.send_to_each(|request| request.delete_user(user_type, name))
-    })
+    ..Command::new("deleteUser", &[USER_TYPE, USER_NAME], delete)
 };
 
 pub static UNLOCK: Command = Command {
@@ -106,6 +100,26 @@ fn change_password(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
         return LineOutcome::Refused;
     };
     context.send_to_each(|request| request.change_password(user_type, name, &credentials))
+}
+
+fn delete(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
+    let type_name = words[0].as_str();
+    let name = words[1].as_str();
+    let Some(user_type) = login_type(type_name) else { return context.reject("invalid user type") };
+
+    context.print_action(&format!("Deleting user {name}({type_name})"));
+    let outcome = context.send_to_each(|request| request.delete_user(user_type, name));
+
+    if outcome == LineOutcome::Ran(ReturnCode::USER_OWNS_KEYS)
+        && context.persona == Persona::Kmu
+        && let Some(user) = context.servers.look_up(|request| request.find_user(name))
+    {
+        context.console.advise(&Hint::with_command(
+            format!("{} owns the keys that this command marks with (o)", user.name),
+            format!("findAllKeys {} 0", user.id),
+        ));
+    }
+    outcome
 }
 
 /// Prompts for the password if it's missing, then for confirmation, then for the second factor.

@@ -1,11 +1,12 @@
 //! The `key share` and `key unshare` commands.
 
 use super::Selection;
+use crate::shell::presentation::Persona;
 use crate::tools::cloudhsm_cli::commands::Role;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use kmu_cluster_setup::run::journal::{self, Difference};
 use kmu_hsm::key::Key;
-use kmu_hsm::names::{Handle, UserId};
+use kmu_hsm::names::UserId;
 
 /// The most users that AWS's guide allows a key to be shared with, besides its owner.
 const MAX_AWS_SHARED_USERS: usize = 7;
@@ -26,11 +27,11 @@ pub struct Share {
 
 impl Share {
     pub fn share(self, context: &mut Context<'_>) -> CommandResult {
-        let handle = self.set_shared(context, true)?;
+        let (key, _) = self.set_shared(context, true)?;
 
         if journal::is_kept()
             && let Some(key) =
-                context.connection.session().begin_without_fault().describe_key(handle).value
+                context.connection.session().begin_without_fault().describe_key(key.handle).value
             && let Ok(users) = context.users_on_any_node()
         {
             let remaining = key.shared_with.iter().filter(|id| users.contains_key(id));
@@ -40,12 +41,26 @@ impl Share {
     }
 
     pub fn unshare(self, context: &mut Context<'_>) -> CommandResult {
-        self.set_shared(context, false)?;
+        let (key, user_ids) = self.set_shared(context, false)?;
+
+        let had_share = user_ids.iter().any(|id| key.shared_with.contains(id));
+        if !had_share && context.console.presentation().persona == Persona::Kmu {
+            context.console.warn(&format!(
+                "nothing changed, because the key wasn't shared with {}; key list --verbose shows \
+                 each key's users",
+                self.username
+            ));
+        }
         done("Key unshared successfully")
     }
 
-    /// Shares or unshares the selected key, and returns its handle.
-    fn set_shared(self, context: &mut Context<'_>, is_shared: bool) -> Result<Handle, Failure> {
+    /// Shares or unshares the selected key. Returns the key as it was before, and the IDs of the
+    /// users that `--username` refers to.
+    fn set_shared(
+        &self,
+        context: &mut Context<'_>,
+        is_shared: bool,
+    ) -> Result<(Key, Vec<UserId>), Failure> {
         if !matches!(self.role, Role::CryptoUser) {
             return Err(Failure::new("Keys can be shared with crypto users only."));
         }
@@ -53,16 +68,16 @@ impl Share {
         // Do both lookups before failing, so that both errors can be reported.
         let key_lookup = context.select(&self.key.filter);
         let user_lookup = match &key_lookup {
-            Ok(key) if !is_shared => users_to_unshare(context, key, self.username),
-            _ => context.user_ids(&[self.username]),
+            Ok(key) if !is_shared => users_to_unshare(context, key, self.username.clone()),
+            _ => context.user_ids(std::slice::from_ref(&self.username)),
         };
         let (key, user_ids) = context.combine(key_lookup, user_lookup, "--username")?;
 
-        for user in user_ids {
+        for &user in &user_ids {
             context.approve(self.key.approval.as_deref())?;
             context.begin(Operation::Set).share_key(key.handle, user, is_shared).into_result()?;
         }
-        Ok(key.handle)
+        Ok((key, user_ids))
     }
 }
 
