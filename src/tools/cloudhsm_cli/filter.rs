@@ -122,6 +122,10 @@ impl Filter {
             Some(_) if name == "ec-point" => {
                 hexadecimal_bytes(value).is_some_and(|point| attributes::is_point_of(key, &point))
             }
+            // P-256 has two names, and a key reports only one of them.
+            Some(actual) if name == "curve" && value.eq_ignore_ascii_case("secp256r1") => {
+                actual == "prime256v1"
+            }
             // Hexadecimal digits may be uppercase.
             Some(actual) => actual.eq_ignore_ascii_case(value),
             None => false,

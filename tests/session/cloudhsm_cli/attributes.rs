@@ -108,3 +108,27 @@ fn ed25519_point_is_printed_as_a_public_key_and_found_in_both_forms() {
         assert_eq!(found.json["data"]["total_key_count"], count, "{value}");
     }
 }
+
+#[test]
+fn key_pair_is_found_by_the_curve_name_that_created_it() {
+    let cluster = Cluster::with_cluster_file("fips_mode = false");
+    let p256 = ["prime256v1", "secp256r1"];
+    let others = ["secp224r1", "secp384r1", "secp256k1", "secp521r1", "ed25519"];
+    for curve in p256.iter().chain(&others) {
+        let labels = format!("--public-label {curve} --private-label {curve}");
+        cluster
+            .succeed(OWNER, &format!("key generate-asymmetric-pair ec --curve {curve} {labels}"));
+    }
+
+    let labels_of = |curve: &str| {
+        let found = cluster.succeed(OWNER, &format!("key list --filter attr.curve={curve}")).json;
+        let keys = found["data"]["matched_keys"].as_array().unwrap();
+        Vec::from_iter(keys.iter().map(|key| key["attributes"]["label"].clone()))
+    };
+    for curve in ["prime256v1", "secp256r1", "SECP256R1"] {
+        assert_eq!(labels_of(curve), ["prime256v1", "prime256v1", "secp256r1", "secp256r1"]);
+    }
+    for curve in others {
+        assert_eq!(labels_of(curve), [curve, curve]);
+    }
+}
