@@ -28,15 +28,38 @@ pub fn reject_key_name(handle: &ShellWord) -> Result<(), String> {
     ))
 }
 
-/// Whether the shell word `written` has an `@` outside its expansions, which a handle never does.
+/// Whether the shell word `written` has an `@` outside its expansions, or in a default or alternate
+/// value. A handle never does.
 fn has_literal_at_sign(written: &str) -> bool {
     let command = format!("echo {written}\n");
     let tree = Tree::read(&command);
-    let expansions: Vec<_> =
-        EXPANSIONS.iter().flat_map(|kind| tree.all(kind)).map(|node| tree.range(node)).collect();
+    let mut expansions: Vec<_> = EXPANSIONS.iter().flat_map(|kind| tree.all(kind)).collect();
+    expansions.retain(|node| tree.nearest_ancestor(*node, &EXPANSIONS).is_none());
 
-    let is_literal = |offset| !expansions.iter().any(|range| range.contains(&offset));
-    command.match_indices('@').any(|(offset, _)| is_literal(offset))
+    let is_literal = |offset| !expansions.iter().any(|node| tree.range(*node).contains(&offset));
+    if command.match_indices('@').any(|(offset, _)| is_literal(offset)) {
+        return true;
+    }
+
+    // The parser's depth limit also limits the recursion.
+    if tree.parsed_until < command.len() {
+        return false;
+    }
+
+    // Parse each value on its own, because tree-sitter overlooks `$@` and backticks inside one.
+    expansions.iter().filter_map(|node| default_value(&tree, *node)).any(has_literal_at_sign)
+}
+
+/// Returns the default or alternate value of an expansion, such as the 7 in `${KEY:-7}`.
+fn default_value<'a>(tree: &Tree<'a>, node: usize) -> Option<&'a str> {
+    if tree.kind(node) != "expansion" {
+        return None;
+    }
+
+    let parameter = tree.parts(node).next()?;
+    let rest = tree.source.get(tree.range(parameter).end..tree.range(node).end)?;
+    let rest = rest.strip_prefix(':').unwrap_or(rest);
+    rest.strip_prefix(['-', '=', '+'])?.strip_suffix('}')
 }
 
 #[cfg(test)]
@@ -45,13 +68,13 @@ mod tests {
 
     use super::*;
 
-    /// The shell's forms of expansion, each with an `@`.
+    /// The shell's forms of expansion, each with an `@` that the shell doesn't pass on.
     const FORMS: &[&str] = &[
         "$@", "${@}", "${@:1:1}", "${#@}", "${!k@}", "${k[@]}", "${#k[@]}", "${!k[@]}",
         "${k[a@b]}", "${k@Q}", "${k%@*}", "${k%%@*}", "${k#*@}", "${k##*@}", "${k/@/}",
-        "${k//a/@}", "${k/#@/}", "${k-@a}", "${k:-@a}", "${k:=@a}", "${k:+@a}", "${k:?ask a@b.c}",
-        "${k:-${j%@*}}", "${k%\"@\"*}", "${k%[@]*}", "$(f a@b)", "$(f \"$(g @)\" ')@')", "`f a@b`",
-        "$((${#k[@]} + 6))",
+        "${k//a/@}", "${k/#@/}", "${@:-7}", "${k[@]:-7}", "${k[a-@]}", "${k%-@*}",
+        "${k:?ask a@b.c}", "${k:-${j%@*}}", "${k%\"@\"*}", "${k%[@]*}", "$(f a@b)",
+        "$(f \"$(g @)\" ')@')", "`f a@b`", "$((${#k[@]} + 6))",
     ];
 
     #[test]
@@ -60,6 +83,12 @@ mod tests {
             assert!(!has_literal_at_sign(form), "{form}");
             assert!(!has_literal_at_sign(&format!("\"{form}\"")), "\"{form}\"");
         }
+    }
+
+    #[test]
+    fn deeply_nested_default_values_do_not_overflow_the_stack() {
+        let word = format!("{}7{}", "${k:-".repeat(5000), "}".repeat(5000));
+        assert!(!has_literal_at_sign(&word));
     }
 
     proptest! {
@@ -71,6 +100,18 @@ mod tests {
             quote in "\"?",
         ) {
             let word = format!("{quote}{before}{text}{after}{quote}");
+            prop_assert_eq!(has_literal_at_sign(&word), text.contains('@'), "{}", word);
+        }
+
+        #[test]
+        fn at_sign_is_literal_in_a_default_or_alternate_value(
+            parameter in prop::sample::select(&["k", "1", "@", "!k", "k[@]"][..]),
+            operator in ":?[-=+]",
+            before in prop::sample::select([FORMS, &["", "$OWNER"]].concat()),
+            text in prop::sample::select(&["7", "@a", "/private@a", "\"@a\"", "${j-@a}"][..]),
+            quote in "\"?",
+        ) {
+            let word = format!("{quote}${{{parameter}{operator}{before}{text}}}{quote}");
             prop_assert_eq!(has_literal_at_sign(&word), text.contains('@'), "{}", word);
         }
     }

@@ -159,14 +159,20 @@ fn translation_never_takes_a_name_for_a_key_reference() {
         })
     };
 
-    for name in ["@release", "alice/private@release", "\"$OWNER/private@release\"", "\"@${LABEL}\""]
-    {
+    for name in [
+        "@release",
+        "alice/private@release",
+        "\"$OWNER/private@release\"",
+        "\"@${LABEL}\"",
+        "\"${KEY:-@release}\"",
+        "\"${KEY-$OWNER/@release}\"",
+    ] {
         for script in translate(name) {
             assert!(script.contains("TODO") && script.contains("attr.label=LABEL"), "{script}");
             assert!(!script.contains("key-reference="), "{script}");
         }
     }
-    for handle in ["\"$KEY\"", "\"$(lookup me@example.com)\""] {
+    for handle in ["\"$KEY\"", "\"${KEY:-7}\"", "\"$(lookup me@example.com)\""] {
         for script in translate(handle) {
             assert!(script.contains("key-reference=") && !script.contains("TODO"), "{script}");
         }
