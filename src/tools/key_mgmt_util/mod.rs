@@ -7,6 +7,7 @@ pub mod context;
 mod hints;
 mod inspect;
 pub mod language;
+mod lost_flag;
 pub mod output;
 pub mod printer;
 pub mod reply;

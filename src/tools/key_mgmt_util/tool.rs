@@ -9,6 +9,7 @@ use super::context::Presenter;
 use super::hints::{self, Hints};
 use super::inspect::Inspector;
 use super::language::{Declaration, ValueHint};
+use super::lost_flag;
 use super::output::OutputFormat;
 use super::printer::Printer;
 use super::reply::Reply;
@@ -227,7 +228,7 @@ impl Tool for KeyMgmtUtil {
         let command = commands::find(words.first()?)?;
         for (at, flag) in flag_values(words) {
             if !quoted.contains(&at)
-                && let Some(reason) = hints::lost_flag(command, flag, &words[at])
+                && let Some(reason) = lost_flag::explain(command, flag, &words[at])
             {
                 return Some(reason);
             }
