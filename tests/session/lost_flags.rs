@@ -89,19 +89,23 @@ fn no_command_runs_if_a_switch_has_become_a_value() {
 #[test]
 fn command_runs_unless_an_unquoted_value_has_a_separate_flag() {
     const FLAGS: [&str; 4] = ["-nex", "-sess", "-u", "-h"];
-    const TEXTS: [&str; 7] = ["a", "é", "-1", "a-nex", "-nex.pem", "-NEX", "--help"];
-    const SEPARATORS: [&str; 6] = ["\t", "\t\t", "\u{a0}", "\u{200b}", "\u{3000}", "\u{feff}"];
+    const TEXTS: [&str; 7] = ["", "e\u{301}-nex", "-1", "a-nex", "-nex.pem", "-NEX", "--help"];
+    const SEPARATORS: [&str; 8] =
+        ["\t", "\t\t", "\u{a0}", "\u{ad}", "\u{200b}", "\u{200e}", "\u{3000}", "\u{feff}"];
 
     let scratch = Scratch::new();
     let mut rng = Rng::new(0);
     let mut statuses = Vec::new();
-    for _ in 0..repetitions(60) {
+    for _ in 0..repetitions(100) {
         let mut parts = Vec::new();
         for _ in 0..=rng.below(3) {
             parts.push(if rng.one_in(3) { *rng.pick(&FLAGS) } else { *rng.pick(&TEXTS) });
         }
         let separator = *rng.pick(&SEPARATORS);
         let value = parts.join(separator);
+        if value.is_empty() {
+            continue;
+        }
         let quote = *rng.pick(&["", "", "'", "\""]);
         let line = format!("genSymKey -t 31 -s 32 -l a -id {quote}{value}{quote}");
 

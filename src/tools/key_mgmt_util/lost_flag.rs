@@ -1,7 +1,15 @@
 //! Detects a flag that has become a value, which `--strict` rejects.
 
+use std::sync::LazyLock;
+
+use regex::Regex;
+
 use super::language::{Command, Declaration};
-use kmu_cluster_setup::typography::is_invisible;
+
+/// Matches a character that leaves no mark on the screen, except for the ordinary space.
+static INVISIBLE: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    Regex::new(r"[\p{Control}\p{White_Space}\p{Default_Ignorable_Code_Point}--\x20]").ok()
+});
 
 /// Returns an error message if the `value` of `flag` is one of the command's flags, either alone or
 /// set off by a tab or an invisible character. The message quotes nothing else from the value, which
@@ -14,9 +22,14 @@ pub fn explain(command: &Command, flag: &Declaration, value: &str) -> Option<Str
         ));
     }
 
-    let is_separator = |character: char| character.is_control() || is_invisible(character);
-    let lost = value.split(is_separator).find(|part| command.is_flag(part))?;
-    let separator = match value.chars().find(|character| is_separator(*character))? {
+    // Most scripts stop here, and never pay for compiling the pattern.
+    if value.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return None;
+    }
+
+    let invisible = INVISIBLE.as_ref()?;
+    let lost = invisible.split(value).find(|part| command.is_flag(part))?;
+    let separator = match invisible.find(value)?.as_str().chars().next()? {
         '\t' => String::from("a tab"),
         other => format!("an invisible character (U+{:04X})", u32::from(other)),
     };
