@@ -104,7 +104,7 @@ fn refusal_to_delete_an_owner_suggests_a_command_that_lists_the_keys() {
 
     let command = "findAllKeys 3 0";
     let hint = format!(
-        "kmu: line 2: example_user owns the keys that this command marks with (o): {command}\n"
+        "kmu: line 2: to list the keys that example_user owns, which are marked (o): {command}\n"
     );
     for answers in ["A", "I\nI\nI", "R\nA"] {
         let script = format!("{OFFICER}\ndeleteUser CU example_user\n{answers}\nquit\n");

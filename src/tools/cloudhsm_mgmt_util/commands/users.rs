@@ -115,7 +115,7 @@ fn delete(context: &mut Context<'_>, words: &[Word]) -> LineOutcome {
         && let Some(user) = context.servers.look_up(|request| request.find_user(name))
     {
         context.console.advise(&Hint::with_command(
-            format!("{} owns the keys that this command marks with (o)", user.name),
+            format!("to list the keys that {} owns, which are marked (o)", user.name),
             format!("findAllKeys {} 0", user.id),
         ));
     }
