@@ -24,7 +24,7 @@ pub struct CurrentLine {
     /// Whether the command asked a question, but no answer could be read.
     pub lacks_answer: bool,
     /// Why `--strict` rejects the command, if one of its flags has become a value.
-    pub(crate) lost_flag: Option<String>,
+    pub(crate) strict_rejection: Option<String>,
     /// The key that the command wrapped.
     pub wrapped_key: Option<Handle>,
     /// Whether the line is `$ keys LABEL`, and found no key.

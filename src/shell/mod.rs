@@ -369,9 +369,9 @@ impl Shell {
     fn run_split(&mut self, words: &[Word], quoting: &Quoting) -> io::Result<LineOutcome> {
         // Golden tests and recordings are exempt, because those that pass must keep passing.
         if self.options.strict && self.console.recorder().is_none() {
-            self.console.line.lost_flag = self.tool.lost_flag(words, &quoting.quoted_words);
+            self.console.line.strict_rejection = self.tool.lost_flag(words, &quoting.quoted_words);
         }
-        if self.console.line.lost_flag.is_none()
+        if self.console.line.strict_rejection.is_none()
             && let Some(remark) = input::typography::remark(words, || self.tool.secrecy(words))
         {
             self.console.warn(&remark);

@@ -276,8 +276,8 @@ pub trait Console {
         false
     }
 
-    /// The message from [`Tool::lost_flag`], if `--strict` forbids running the current command.
-    fn lost_flag(&self) -> Option<String> {
+    /// Why `--strict` forbids running the current command. See [`Tool::lost_flag`].
+    fn strict_rejection(&self) -> Option<String> {
         None
     }
 

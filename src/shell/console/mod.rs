@@ -442,8 +442,8 @@ impl Console for ShellConsole {
         self.is_misplaced_test
     }
 
-    fn lost_flag(&self) -> Option<String> {
-        self.line.lost_flag.clone()
+    fn strict_rejection(&self) -> Option<String> {
+        self.line.strict_rejection.clone()
     }
 
     fn recorder(&mut self) -> Option<&mut Recorder> {

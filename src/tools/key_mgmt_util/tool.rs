@@ -129,7 +129,7 @@ impl Tool for KeyMgmtUtil {
             return outcome;
         }
 
-        if console.lost_flag().is_none() {
+        if console.strict_rejection().is_none() {
             for warning in self.hints.warnings(words) {
                 console.advise(&warning);
             }

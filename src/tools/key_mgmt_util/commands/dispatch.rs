@@ -59,7 +59,7 @@ fn parse_and_run(
     let session_for_names = is_extended.then_some(session);
     let parsed = parse(command, words, session.fips_mode(), session.vendor(), session_for_names);
 
-    if let Some(reason) = context.console.lost_flag() {
+    if let Some(reason) = context.console.strict_rejection() {
         if parsed.is_ok() {
             return Err(Usage::with_reason(reason));
         }
