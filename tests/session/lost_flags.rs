@@ -15,7 +15,15 @@ use crate::support::{Finished, LOGIN, Scratch, kmu};
 const STRICT: [&str; 3] = ["--ephemeral", "--login", "--strict"];
 
 const EMPTY_ID: &str = "genECCKeyPair -i 2 -l sensor -id  -nex";
-const NO_VALUE: &str = "-id has no value, so it would consume -nex; give -id a value";
+const NO_VALUE: &str = "-id is missing its value, so -nex would be used as the value";
+
+/// The message about a `-nex` that is part of the value of `flag`.
+fn hidden_in(flag: &str) -> String {
+    format!(
+        "a tab or an invisible character makes -nex part of the value of {flag}; separate \
+         arguments with spaces only"
+    )
+}
 
 /// Whether `flag` accepts any text. An input file doesn't count, because it must exist.
 fn takes_text(flag: &dyn AnyFlag) -> bool {
@@ -121,15 +129,13 @@ fn command_runs_unless_an_unquoted_value_has_a_separate_flag() {
 #[test]
 fn message_names_both_flags_and_replaces_the_warning() {
     let scratch = Scratch::new();
-    let advice = "separate arguments with spaces only";
-    let tab = format!("a tab makes -nex part of the value of -l; {advice}");
-    let space =
-        format!("an invisible character (U+00A0) makes -nex part of the value of -p; {advice}");
+    let label = hidden_in("-l");
+    let password = hidden_in("-p");
     for (command, arguments, message) in [
         ("genECCKeyPair", "-i 2 -l a -id -nex", NO_VALUE),
         ("genECCKeyPair", "-i 2 -l a -id ''-nex", NO_VALUE),
-        ("genECCKeyPair", "-i 2 -l 'a b'\t-nex", &tab),
-        ("genPBEKey", "-l a -s salt -c 1 -p Hunter2\u{a0}-nex", &space),
+        ("genECCKeyPair", "-i 2 -l 'a b'\t-nex", &label),
+        ("genPBEKey", "-l a -s salt -c 1 -p Hunter2\u{a0}-nex", &password),
     ] {
         let expected = format!(
             "kmu: line 1: {message}\n\
@@ -171,8 +177,7 @@ fn every_way_to_run_a_command_strictly_creates_no_key() {
 fn single_command_from_a_crlf_script_is_refused_too() {
     let arguments = [&STRICT[..], &["genECCKeyPair", "-i", "2", "-l", "-nex\r"]].concat();
     let finished = Scratch::new().run(&arguments, "");
-    assert_eq!(finished.status(), 1);
-    assert!(finished.stderr().contains("(U+000D) makes -nex part"), "{}", finished.stderr());
+    assert_eq!((finished.status(), finished.stderr()), (1, format!("kmu: {}\n", hidden_in("-l"))));
 }
 
 #[test]

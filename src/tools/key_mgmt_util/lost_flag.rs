@@ -6,7 +6,8 @@ use regex::Regex;
 
 use super::language::{Command, Declaration};
 
-/// Matches a character that leaves no mark on the screen, except for the ordinary space.
+/// Matches control and zero-width characters, and whitespace other than a space. That is more than
+/// the shell warns about without `--strict`.
 static INVISIBLE: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r"[\p{Control}\p{White_Space}\p{Default_Ignorable_Code_Point}--\x20]").ok()
 });
@@ -17,9 +18,7 @@ static INVISIBLE: LazyLock<Option<Regex>> = LazyLock::new(|| {
 pub fn explain(command: &Command, flag: &Declaration, value: &str) -> Option<String> {
     let name = flag.name;
     if command.is_flag(value) {
-        return Some(format!(
-            "{name} has no value, so it would consume {value}; give {name} a value"
-        ));
+        return Some(format!("{name} is missing its value, so {value} would be used as the value"));
     }
 
     // Most scripts stop here, and never pay for compiling the pattern.
@@ -27,13 +26,9 @@ pub fn explain(command: &Command, flag: &Declaration, value: &str) -> Option<Str
         return None;
     }
 
-    let invisible = INVISIBLE.as_ref()?;
-    let lost = invisible.split(value).find(|part| command.is_flag(part))?;
-    let separator = match invisible.find(value)?.as_str().chars().next()? {
-        '\t' => String::from("a tab"),
-        other => format!("an invisible character (U+{:04X})", u32::from(other)),
-    };
+    let lost = INVISIBLE.as_ref()?.split(value).find(|part| command.is_flag(part))?;
     Some(format!(
-        "{separator} makes {lost} part of the value of {name}; separate arguments with spaces only"
+        "a tab or an invisible character makes {lost} part of the value of {name}; separate \
+         arguments with spaces only"
     ))
 }
