@@ -367,9 +367,10 @@ impl Shell {
     /// Runs a command that has been split into words, and notes it in the journal and the
     /// recording.
     fn run_split(&mut self, words: &[Word], quoting: &Quoting) -> io::Result<LineOutcome> {
-        // Golden tests and recordings are exempt, because those that pass must keep passing.
+        // Only golden tests and recordings have a recorder. They are exempt, so that existing files
+        // keep passing.
         if self.options.strict && self.console.recorder().is_none() {
-            self.console.line.strict_rejection = self.tool.lost_flag(words, &quoting.quoted_words);
+            self.console.line.strict_rejection = self.lost_flag(words, quoting);
         }
         if self.console.line.strict_rejection.is_none()
             && let Some(remark) = input::typography::remark(words, || self.tool.secrecy(words))
@@ -409,6 +410,17 @@ impl Shell {
         self.console.interrupts().end_wait();
         self.console.take_write_error()?;
         Ok(outcome)
+    }
+
+    /// Asks the tool whether a flag has become a value. A carriage return can hide a flag like any
+    /// other invisible character, although `words` no longer contain it.
+    fn lost_flag(&self, words: &[Word], quoting: &Quoting) -> Option<String> {
+        let Some(line) = &self.console.line.with_returns else {
+            return self.tool.lost_flag(words, &quoting.quoted_words);
+        };
+
+        let line = pasted::strip_pasted_prompt(line, &*self.tool).unwrap_or(line);
+        self.tool.lost_flag(&input::words::split(line).ok()?, &Quoting::of(line).quoted_words)
     }
 
     /// Passes a command to the tool, and notes its start and its result in the journal.

@@ -24,7 +24,7 @@ pub fn has_two_prompts(line: &str, tool: &dyn Tool) -> bool {
 }
 
 /// Returns the text after the tool's prompt, or `None` if `line` doesn't start with the prompt.
-fn strip_pasted_prompt<'l>(line: &'l str, tool: &dyn Tool) -> Option<&'l str> {
+pub fn strip_pasted_prompt<'l>(line: &'l str, tool: &dyn Tool) -> Option<&'l str> {
     let line = line.trim_start_matches([' ', '\t']);
     let strip_exact_prompt = tool.after_prompt();
     if let Some(command) = strip_exact_prompt(line) {

@@ -64,7 +64,7 @@ impl Shell {
         input: &mut BufReader<Utf8<File>>,
         file: &Path,
     ) -> io::Result<Line> {
-        let LineRead { line, has_lone_return } = match line::read(input) {
+        let LineRead { line, has_lone_return, with_returns } = match line::read(input) {
             Ok(received) => received,
             Err(error) => {
                 self.note_unreadable_script(file);
@@ -79,6 +79,7 @@ impl Shell {
         if has_lone_return {
             self.console.warn(line::LONE_RETURN);
         }
+        self.console.line.with_returns = with_returns;
         Ok(line)
     }
 

@@ -174,6 +174,31 @@ fn every_way_to_run_a_command_strictly_creates_no_key() {
 }
 
 #[test]
+fn carriage_return_hides_a_flag_only_if_no_space_separates_it_from_the_value() {
+    let scratch = Scratch::new();
+    for (rest, is_lost) in [
+        ("-id é\r-nex", true),
+        ("-id a\r\r-b\r-nex\r", true),
+        ("-id 'a b'\r-nex", true),
+        ("-id a\r -nex", false),
+        ("-id a-nex \r-sess", false),
+        ("-id a\r-b-nex", false),
+        ("-id 'a\r-nex'", false),
+    ] {
+        for before in ["", "# The second line.\n", "Command:  "] {
+            let script = format!("{before}genSymKey -t 31 -s 32 -l a {rest}\n");
+            scratch.write("script", &script);
+            for mode in [&[][..], &["scriptfile", "script"]] {
+                let finished = scratch.run(&[&STRICT[..], mode].concat(), &script);
+                assert_eq!(finished.status(), i32::from(is_lost), "{script:?}");
+                assert_eq!(finished.stdout().contains("Key Created"), !is_lost, "{script:?}");
+                assert_eq!(finished.stderr().contains(&hidden_in("-id")), is_lost, "{script:?}");
+            }
+        }
+    }
+}
+
+#[test]
 fn single_command_from_a_crlf_script_is_refused_too() {
     let arguments = [&STRICT[..], &["genECCKeyPair", "-i", "2", "-l", "-nex\r"]].concat();
     let finished = Scratch::new().run(&arguments, "");

@@ -39,6 +39,9 @@ pub struct LineRead {
     pub line: Line,
     /// Whether a carriage return was dropped from between two pieces of text.
     pub has_lone_return: bool,
+    /// If a dropped carriage return was all that separated a word from a dash, as in `a\r-nex`, the
+    /// line with those carriage returns restored.
+    pub with_returns: Option<Word>,
 }
 
 /// Reads up to the next newline or the end of the input, dropping all carriage returns as the
@@ -65,7 +68,8 @@ pub fn read(input: &mut impl BufRead) -> io::Result<LineRead> {
         input.consume(length);
     }
 
-    Ok(LineRead { has_lone_return: line.has_lone_return, line: line.finish() })
+    let with_returns = line.with_returns();
+    Ok(LineRead { has_lone_return: line.has_lone_return, with_returns, line: line.finish() })
 }
 
 /// Whether `input` has more than empty lines and comments.
@@ -107,6 +111,8 @@ struct PartialLine {
     has_return_after_text: bool,
     /// Whether a carriage return stood between two pieces of text.
     has_lone_return: bool,
+    /// The offsets of the dashes that only a carriage return separated from the previous word.
+    joined_dashes: Vec<usize>,
 }
 
 impl PartialLine {
@@ -120,16 +126,32 @@ impl PartialLine {
                 self.has_return_after_text = !self.bytes.is_empty();
                 continue;
             }
-            if self.has_return_after_text {
-                // More text follows, so that carriage return wasn't part of the line ending.
-                self.has_lone_return = true;
-            }
-            if self.bytes.len() < MAX_LINE_LENGTH {
-                self.bytes.push(byte);
-            } else {
+
+            let follows_return = std::mem::take(&mut self.has_return_after_text);
+            // More text follows, so that carriage return wasn't part of the line ending.
+            self.has_lone_return |= follows_return;
+            if self.bytes.len() == MAX_LINE_LENGTH {
                 self.is_too_long = true;
+                continue;
             }
+
+            if follows_return && byte == b'-' && !self.bytes.ends_with(b" ") {
+                self.joined_dashes.push(self.bytes.len());
+            }
+            self.bytes.push(byte);
         }
+    }
+
+    fn with_returns(&self) -> Option<Word> {
+        if self.joined_dashes.is_empty() {
+            return None;
+        }
+
+        let mut line = Word::new(str::from_utf8(&self.bytes).ok()?.to_owned());
+        for &offset in self.joined_dashes.iter().rev() {
+            line.insert(offset, '\r');
+        }
+        Some(line)
     }
 
     fn finish(self) -> Line {
