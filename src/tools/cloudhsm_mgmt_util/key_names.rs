@@ -10,10 +10,6 @@ use kmu_hsm::key::Class;
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 
-/// The error for a name that doesn't select a key. It must not resemble a refusal by the HSM, or a
-/// mistyped name would satisfy a test's `# fails:` line.
-pub const UNRESOLVED: &str = "The name doesn't match exactly one key";
-
 /// Returns the arguments of `command` with a handle in place of each name, or explains why a name
 /// doesn't select a key.
 pub fn with_handles(

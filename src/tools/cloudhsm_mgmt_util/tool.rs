@@ -13,7 +13,7 @@ use super::key_names;
 use super::parameter::ValueKind;
 use super::secrets;
 use super::servers::Servers;
-use super::wording::FAREWELL;
+use super::wording::{FAREWELL, UNRESOLVED};
 use crate::recording::{line, prompt};
 use crate::shell::completion::Completer;
 use crate::shell::input::secrets::{HistoryEntry, Secrecy};
@@ -158,7 +158,7 @@ impl CloudhsmMgmtUtil {
                 Ok(resolved) => words = resolved,
                 Err(reason) => {
                     warnings.push(reason);
-                    checked = Err(key_names::UNRESOLVED.to_owned());
+                    checked = Err(UNRESOLVED.to_owned());
                 }
             }
         }

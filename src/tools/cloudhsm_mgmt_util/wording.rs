@@ -34,6 +34,10 @@ pub const INVALID_CHOICE: &str = "Invalid option, please type 'y' or 'n'\n\n";
 pub const NO_PASSWORD: &str = "No password was typed";
 pub const PASSWORDS_DIFFER: &str = "The passwords differ";
 
+/// The error for a name that doesn't select a key. It must not resemble a refusal by the HSM, or a
+/// mistyped name would satisfy a test's `# fails:` line.
+pub const UNRESOLVED: &str = "The name doesn't match exactly one key";
+
 pub const FAREWELL: &str = "\ndisconnecting from servers, please wait...\n";
 
 impl Wording {

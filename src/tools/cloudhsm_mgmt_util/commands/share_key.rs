@@ -3,7 +3,7 @@
 use super::prelude::*;
 use crate::shell::Hint;
 use crate::shell::presentation::Persona;
-use crate::tools::cloudhsm_mgmt_util::key_names::UNRESOLVED;
+use crate::tools::cloudhsm_mgmt_util::wording::UNRESOLVED;
 use kmu_hsm::key::Class;
 
 const KEY: Parameter = HANDLE.for_classes(&[Class::Private, Class::Secret]);
