@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Diagnostic;
+use crate::tools::find_command;
 use crate::tools::start::unused_fault_warning;
 use crate::tools::untriggered::{Stage, has_outage_begun, untriggered};
 use kmu_hsm::Cluster;
@@ -57,7 +58,7 @@ impl InjectedFaults {
     ) -> UntriggeredFaults {
         let all_faults = [&self.faults[..], &self.shared].concat();
         let (untriggered_indexes, cluster_file_faults) =
-            untriggered(&all_faults, cluster.unused_faults(), nodes, elapsed);
+            untriggered(&all_faults, cluster.unused_faults(), nodes, elapsed, find_command);
 
         let mut result = UntriggeredFaults::default();
         for (index, stage) in untriggered_indexes {

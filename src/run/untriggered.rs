@@ -1,6 +1,7 @@
 //! Warns about the faults that a run never triggered.
 
 use super::Scenario;
+use crate::tools::find_target;
 use crate::tools::untriggered::untriggered;
 use kmu_cluster_setup::read_settings;
 use kmu_cluster_setup::read_whole::read_text;
@@ -16,7 +17,7 @@ pub fn warnings(scenario: &Scenario, progress: &Progress) -> Vec<String> {
     let lines = fault_lines(scenario);
     let unused = progress.untriggered(&settings.faults);
     let (line_indexes, in_cluster_file) =
-        untriggered(&lines, unused, &settings.nodes, progress.elapsed());
+        untriggered(&lines, unused, &settings.nodes, progress.elapsed(), find_target);
 
     let mut warnings = Vec::new();
     for (index, stage) in line_indexes {

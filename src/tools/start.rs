@@ -88,12 +88,11 @@ impl Start {
         // These nodes have no timers, so only request faults are reported, and time is irrelevant.
         let nodes: Vec<_> = cluster.nodes().into_iter().map(Node::new).collect();
         let elapsed = 0;
+        let Options { faults, find_command, .. } = &self.cluster;
         let (unused_indexes, _from_files) =
-            untriggered(&self.cluster.faults, cluster.unused_faults(), &nodes, elapsed);
+            untriggered(faults, cluster.unused_faults(), &nodes, elapsed, *find_command);
         for (index, stage) in &unused_indexes {
-            self.shell
-                .presentation
-                .warn(&unused_fault_warning(&self.cluster.faults[*index], *stage));
+            self.shell.presentation.warn(&unused_fault_warning(&faults[*index], *stage));
         }
 
         match ended {

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use super::find_target;
-use kmu_cluster_setup::fault_words;
+use kmu_cluster_setup::{FindCommand, fault_words};
 use kmu_hsm::clock::Milliseconds;
 use kmu_hsm::fault::{Fault, OPERATIONS, Target};
 use kmu_hsm::names::NodeId;
@@ -59,6 +58,7 @@ pub fn untriggered(
     unused: Vec<Fault>,
     nodes: &[Node],
     elapsed: Milliseconds,
+    find_command: FindCommand,
 ) -> (BTreeMap<usize, Stage>, Vec<Pending>) {
     let mut unclaimed_faults = pending(unused, nodes, elapsed);
     let mut stages = BTreeMap::new();
@@ -66,7 +66,7 @@ pub fn untriggered(
     // Each line claims the pending faults that it describes. If the same fault is given twice, the
     // earlier one is triggered first, so search from the end to report the later one.
     for (line_index, line) in lines.iter().enumerate().rev() {
-        for fault in described_by(line, nodes, elapsed) {
+        for fault in described_by(line, nodes, elapsed, find_command) {
             if let Some(position) = unclaimed_faults.iter().position(|other| *other == fault) {
                 unclaimed_faults.remove(position);
                 stages.insert(line_index, fault.stage(nodes, elapsed));
@@ -90,11 +90,16 @@ fn pending(faults: Vec<Fault>, nodes: &[Node], elapsed: Milliseconds) -> Vec<Pen
 }
 
 /// Lists what would be pending if `line` were the only fault, and no request had triggered it.
-fn described_by(line: &str, nodes: &[Node], elapsed: Milliseconds) -> Vec<Pending> {
+fn described_by(
+    line: &str,
+    nodes: &[Node],
+    elapsed: Milliseconds,
+    find_command: FindCommand,
+) -> Vec<Pending> {
     let healthy_nodes = nodes.iter().map(|node| Node::new(node.id)).collect();
     let mut settings = Settings { nodes: healthy_nodes, ..Settings::default() };
     // The line was validated when the cluster was opened. At worst, it would match no fault.
-    let _ = fault_words::apply(line, &mut settings, find_target);
+    let _ = fault_words::apply(line, &mut settings, find_command);
     pending(settings.faults, &settings.nodes, elapsed)
 }
 
