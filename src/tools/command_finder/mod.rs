@@ -1,10 +1,10 @@
 //! Leads from an unknown command to the right one, in the same tool or in another.
 
-mod catalog;
+mod commands;
 
 use std::ffi::OsStr;
 
-pub use catalog::ToolKind;
+pub use commands::ToolKind;
 
 use super::environment_login::user_name;
 use crate::shell::completion::suggest::nearest;
@@ -47,7 +47,7 @@ impl CommandFinder {
         let words = words.strip_prefix(&["help"]).unwrap_or(&words);
         let (&name, arguments) = words.split_first()?;
         let is_known =
-            catalog::COMMON_COMMANDS.contains(&name) || self.tool.command_in(words).is_some();
+            commands::COMMON_COMMANDS.contains(&name) || self.tool.command_in(words).is_some();
         if is_known || name.len() < MIN_PREFIX_LENGTH {
             return None;
         }
@@ -110,7 +110,7 @@ impl CommandFinder {
             _ => format!("{} are {} commands", enumerate(commands, "and"), tool.name()),
         };
         if self.tool == ToolKind::CloudhsmCli {
-            let equivalents = catalog::cli_equivalents(commands);
+            let equivalents = commands::cli_equivalents(commands);
             if !equivalents.is_empty() {
                 text += &format!(" (here, see {})", enumerate(&equivalents, "or"));
             }
