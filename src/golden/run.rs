@@ -23,7 +23,7 @@ use crate::shell::{Presentation, Shell, inspect};
 use crate::tools::cloudhsm_mgmt_util::automatic_login;
 use crate::tools::cloudhsm_mgmt_util::servers::Servers;
 use crate::tools::cloudhsm_mgmt_util::tool::{CloudhsmMgmtUtil, asks_for_signed_file};
-use crate::tools::command_finder::{CommandFinder, ToolKind};
+use crate::tools::command_finder::CommandFinder;
 use crate::tools::differences::{self, Scope};
 use crate::tools::environment_login::DEFAULT_USER;
 use crate::tools::greeting::DocumentedPasswords;
@@ -31,6 +31,7 @@ use crate::tools::key_mgmt_util;
 use crate::tools::key_mgmt_util::output::OutputFormat;
 use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
 use crate::tools::start::sdk3_session;
+use crate::tools::tool_kind::ToolKind;
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_cluster_setup::{Opened, Options, own, read_settings};
 

@@ -5,7 +5,7 @@ use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::key::{Class, Key, KeyType};
 
-use super::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
+use super::tool_kind::ToolKind;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Severity {
@@ -38,7 +38,7 @@ pub struct KnownDifference {
 pub const DIFFERENCES: [KnownDifference; 18] = [
     KnownDifference {
         difference: Difference::Quotes,
-        tool: Some(key_mgmt_util::NAME),
+        tool: Some(ToolKind::KeyMgmtUtil.name()),
         severity: Severity::Warning,
         scope: Scope::Run,
         text: "the real key_mgmt_util treats quotes as part of a value; remove them, and use \
@@ -46,14 +46,14 @@ pub const DIFFERENCES: [KnownDifference; 18] = [
     },
     KnownDifference {
         difference: Difference::Quit,
-        tool: Some(key_mgmt_util::NAME),
+        tool: Some(ToolKind::KeyMgmtUtil.name()),
         severity: Severity::Warning,
         scope: Scope::Run,
         text: "the real key_mgmt_util doesn't accept quit; use exit",
     },
     KnownDifference {
         difference: Difference::NoExit,
-        tool: Some(key_mgmt_util::NAME),
+        tool: Some(ToolKind::KeyMgmtUtil.name()),
         severity: Severity::Warning,
         scope: Scope::Run,
         text: "the real key_mgmt_util prompts forever at the end of its input; end the input with \
@@ -61,7 +61,7 @@ pub const DIFFERENCES: [KnownDifference; 18] = [
     },
     KnownDifference {
         difference: Difference::Curve,
-        tool: Some(key_mgmt_util::NAME),
+        tool: Some(ToolKind::KeyMgmtUtil.name()),
         severity: Severity::Warning,
         scope: Scope::Everywhere,
         text: "the real key_mgmt_util signs only on prime256v1, secp384r1 and secp256k1; use one \
@@ -69,7 +69,7 @@ pub const DIFFERENCES: [KnownDifference; 18] = [
     },
     KnownDifference {
         difference: Difference::OmittedHsm,
-        tool: Some(cloudhsm_mgmt_util::NAME),
+        tool: Some(ToolKind::CloudhsmMgmtUtil.name()),
         severity: Severity::Warning,
         scope: Scope::Run,
         text: "the real cloudhsm_mgmt_util changes users only on the HSMs in its configuration \
@@ -77,7 +77,7 @@ pub const DIFFERENCES: [KnownDifference; 18] = [
     },
     KnownDifference {
         difference: Difference::VerificationCurve,
-        tool: Some(key_mgmt_util::NAME),
+        tool: Some(ToolKind::KeyMgmtUtil.name()),
         severity: Severity::Warning,
         scope: Scope::Everywhere,
         text: "the real key_mgmt_util verifies only on prime256v1, secp384r1 and secp256k1; use \
@@ -85,7 +85,7 @@ pub const DIFFERENCES: [KnownDifference; 18] = [
     },
     KnownDifference {
         difference: Difference::LargeMessage,
-        tool: Some(key_mgmt_util::NAME),
+        tool: Some(ToolKind::KeyMgmtUtil.name()),
         severity: Severity::Warning,
         scope: Scope::Everywhere,
         text: "the real key_mgmt_util can't sign or verify a file over 64 KB; hash the file \
@@ -93,7 +93,7 @@ pub const DIFFERENCES: [KnownDifference; 18] = [
     },
     KnownDifference {
         difference: Difference::CustomIv,
-        tool: Some(key_mgmt_util::NAME),
+        tool: Some(ToolKind::KeyMgmtUtil.name()),
         severity: Severity::Warning,
         scope: Scope::Everywhere,
         text: "the real key_mgmt_util allows only the default IV with -m 4 and -m 5, and no IV \
@@ -109,7 +109,7 @@ pub const DIFFERENCES: [KnownDifference; 18] = [
     },
     KnownDifference {
         difference: Difference::EndlessWait,
-        tool: Some(key_mgmt_util::NAME),
+        tool: Some(ToolKind::KeyMgmtUtil.name()),
         severity: Severity::Warning,
         scope: Scope::Run,
         text: "the real key_mgmt_util waits forever for -min_srv, but kmu gave up after a \
@@ -117,28 +117,28 @@ pub const DIFFERENCES: [KnownDifference; 18] = [
     },
     KnownDifference {
         difference: Difference::TooManySharedUsers,
-        tool: Some(cloudhsm_cli::NAME),
+        tool: Some(ToolKind::CloudhsmCli.name()),
         severity: Severity::Warning,
         scope: Scope::Run,
         text: "the real cloudhsm-cli shares a key with at most seven users; share it with fewer",
     },
     KnownDifference {
         difference: Difference::OmittedDataType,
-        tool: Some(cloudhsm_cli::NAME),
+        tool: Some(ToolKind::CloudhsmCli.name()),
         severity: Severity::Warning,
         scope: Scope::Run,
         text: "the real cloudhsm-cli requires --data-type with ed25519ph; add --data-type raw",
     },
     KnownDifference {
         difference: Difference::AutomaticLogin,
-        tool: Some(key_mgmt_util::NAME),
+        tool: Some(ToolKind::KeyMgmtUtil.name()),
         severity: Severity::Warning,
         scope: Scope::Run,
         text: "the real key_mgmt_util doesn't log in from KMU_USER or with --login; use loginHSM",
     },
     KnownDifference {
         difference: Difference::ShellWord,
-        tool: Some(key_mgmt_util::NAME),
+        tool: Some(ToolKind::KeyMgmtUtil.name()),
         severity: Severity::Warning,
         scope: Scope::Run,
         text: "if a script file's command contains the word shell, the real key_mgmt_util passes \
@@ -146,7 +146,7 @@ pub const DIFFERENCES: [KnownDifference; 18] = [
     },
     KnownDifference {
         difference: Difference::Exit,
-        tool: Some(cloudhsm_mgmt_util::NAME),
+        tool: Some(ToolKind::CloudhsmMgmtUtil.name()),
         severity: Severity::Warning,
         scope: Scope::Run,
         text: "exit doesn't end the real cloudhsm_mgmt_util; use quit",
@@ -168,7 +168,7 @@ pub const DIFFERENCES: [KnownDifference; 18] = [
     },
     KnownDifference {
         difference: Difference::UnpaddedSignature,
-        tool: Some(key_mgmt_util::NAME),
+        tool: Some(ToolKind::KeyMgmtUtil.name()),
         severity: Severity::Note,
         scope: Scope::Run,
         text: "the real key_mgmt_util pads ECDSA signatures with zeros, which OpenSSL rejects; \

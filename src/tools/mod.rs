@@ -21,6 +21,7 @@ mod key_view;
 pub mod passwords;
 pub mod question;
 pub mod start;
+pub(crate) mod tool_kind;
 pub mod untriggered;
 mod user_name;
 mod value_names;

@@ -25,4 +25,6 @@ mod synopsis;
 pub mod tool;
 mod usage_errors;
 
-pub const NAME: &str = "cloudhsm-cli";
+use crate::tools::tool_kind::ToolKind;
+
+pub const NAME: &str = ToolKind::CloudhsmCli.name();

@@ -23,10 +23,10 @@ pub mod servers;
 pub mod tool;
 pub mod wording;
 
+use crate::tools::tool_kind::ToolKind;
 use wording::Wording;
 
-/// The name of this tool in AWS's package.
-pub const NAME: &str = "cloudhsm_mgmt_util";
+pub const NAME: &str = ToolKind::CloudhsmMgmtUtil.name();
 
 /// Marks a recording that was made under a real tool's name, so that its replay rejects key names.
 pub(crate) const PROGRAM_OPTION: &str = "--program cloudhsm_mgmt_util";

@@ -26,11 +26,12 @@ use crate::shell::output::wrap::Window;
 use crate::shell::presentation::Persona;
 use crate::shell::tool::{AfterPrompt, Console, FileArgument, LineOutcome, Tool, comment_hint};
 use crate::tools::approvals;
-use crate::tools::command_finder::{CommandFinder, ToolKind};
+use crate::tools::command_finder::CommandFinder;
 use crate::tools::completion_source::CompletionSource;
 use crate::tools::key_view;
 use crate::tools::passwords;
 use crate::tools::question::Question;
+use crate::tools::tool_kind::ToolKind;
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::fault::RequestInfo;
 

@@ -1,14 +1,8 @@
 //! The commands of each tool, and who may run them.
 
 use crate::shell::completion::suggest::starts_like;
+use crate::tools::tool_kind::ToolKind;
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ToolKind {
-    KeyMgmtUtil,
-    CloudhsmMgmtUtil,
-    CloudhsmCli,
-}
 
 /// The commands that work in every tool, whether or not its command table has them.
 pub const COMMON_COMMANDS: [&str; 3] = ["exit", "help", "quit"];
@@ -26,14 +20,6 @@ const CLI_DENIED: [&str; 8] = [
 ];
 
 impl ToolKind {
-    pub(super) fn name(self) -> &'static str {
-        match self {
-            Self::KeyMgmtUtil => key_mgmt_util::NAME,
-            Self::CloudhsmMgmtUtil => cloudhsm_mgmt_util::NAME,
-            Self::CloudhsmCli => cloudhsm_cli::NAME,
-        }
-    }
-
     /// The arguments of `kmu` that open this tool's prompt.
     pub(super) fn arguments(self) -> &'static [&'static str] {
         match self {

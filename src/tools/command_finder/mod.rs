@@ -4,9 +4,8 @@ mod commands;
 
 use std::ffi::OsStr;
 
-pub use commands::ToolKind;
-
 use super::environment_login::user_name;
+use super::tool_kind::ToolKind;
 use crate::shell::completion::suggest::nearest;
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::without_passwords;

@@ -15,5 +15,6 @@ pub mod run;
 pub mod secrets;
 pub mod tool;
 
-/// The name of this tool in AWS's package.
-pub const NAME: &str = "key_mgmt_util";
+use crate::tools::tool_kind::ToolKind;
+
+pub const NAME: &str = ToolKind::KeyMgmtUtil.name();

@@ -6,10 +6,10 @@ mod details;
 mod list;
 mod text;
 
-use super::command_finder::ToolKind;
 use super::error_hints;
 use super::key_name::{KeyName, reference};
 use super::key_table::{Row, id_text};
+use super::tool_kind::ToolKind;
 use crate::shell::input::filters::pair;
 use crate::shell::output::wrap::Window;
 use kmu_hsm::key::Key;
