@@ -6,7 +6,7 @@ use clap::ValueEnum;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
 use crate::shell::warn;
-use crate::tools::find_command;
+use crate::tools::catalog::find_command;
 use crate::tools::key_mgmt_util::commands::nearest_name;
 use crate::tools::key_mgmt_util::output::Indent;
 use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Profile, Word, environment, fault_words};

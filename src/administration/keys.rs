@@ -5,10 +5,11 @@ use serde_json::json;
 
 use super::{ActionOutput, Error};
 use crate::shell::{Presentation, warn};
-use crate::tools::error_hints;
-use crate::tools::greeting::DocumentedPasswords;
-use crate::tools::key_table::{KeyTable, Layout};
-use crate::tools::{environment_login, key_mgmt_util};
+use crate::tools::common::environment_login;
+use crate::tools::common::error_hints;
+use crate::tools::common::greeting::DocumentedPasswords;
+use crate::tools::common::key_table::{KeyTable, Layout};
+use crate::tools::key_mgmt_util;
 use kmu_cluster_setup::Options;
 use kmu_hsm::Session;
 use kmu_hsm::key::Key;

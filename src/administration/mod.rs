@@ -18,8 +18,8 @@ use crate::shell::input::words::Word;
 use crate::shell::output::messages::warn;
 use crate::shell::presentation::Format;
 use crate::shell::{Hint, Presentation, ask_hidden, check_password, read_secret_line};
-use crate::tools::error_hints;
-use crate::tools::key_table::Layout;
+use crate::tools::common::error_hints;
+use crate::tools::common::key_table::Layout;
 pub use action::ClusterAction;
 use kmu_cluster_setup::cluster_file::Description;
 use kmu_cluster_setup::{

@@ -298,8 +298,8 @@ fn starts_mode(word: &OsStr) -> bool {
 mod tests {
     use super::*;
     use crate::cli::mode::RunMode;
+    use crate::tools::common::start::RawArguments;
     use crate::tools::key_mgmt_util::run::InputMode;
-    use crate::tools::start::RawArguments;
 
     fn mode(words: &[&str]) -> RunMode {
         let words = [&["kmu"], words].concat().into_iter().map(OsString::from);

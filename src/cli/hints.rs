@@ -11,8 +11,9 @@ use crate::recording::test_files;
 use crate::session_options::{is_fault, misspelled_command};
 use crate::shell::completion::suggest::nearest;
 use crate::shell::presentation::Persona;
+use crate::tools::catalog::find_command;
 use crate::tools::key_mgmt_util::commands::nearest_name;
-use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, find_command};
+use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util};
 use kmu_cluster_setup::environment;
 use kmu_cluster_setup::suggestion::{quoted, quoted_path};
 

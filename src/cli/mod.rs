@@ -27,7 +27,7 @@ use crate::shell;
 use crate::shell::presentation::{Echo, Format, Persona, Preferences, Presentation};
 use crate::shell::terminal::TerminalMode;
 use crate::shell::terminal::editing::Editing;
-use crate::tools::start::Start;
+use crate::tools::common::start::Start;
 use kmu_cluster_setup::{Options, environment};
 use mode::RunMode;
 

@@ -8,9 +8,9 @@ use crate::shell::inspect;
 use crate::tools::cloudhsm_cli;
 use crate::tools::cloudhsm_mgmt_util::NAMES;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
+use crate::tools::common::start::RawArguments;
 use crate::tools::key_mgmt_util::run::InputMode;
 use crate::tools::key_mgmt_util::{NAME as AWS_NAME, commands};
-use crate::tools::start::RawArguments;
 
 /// The real `key_mgmt_util`'s internal name. It is accepted as a prefix, as in
 /// `kmu Cfm3Util singlecmd ...`.

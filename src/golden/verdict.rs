@@ -9,7 +9,7 @@ use crate::recording::{LineKind, prompt};
 use crate::shell::tool::{LineOutcome, TRAILING_COMMENT_HINT};
 use crate::shell::{Explanation, Shell, inspect};
 use crate::tools::cloudhsm_mgmt_util::commands::login_type;
-use crate::tools::question::Question;
+use crate::tools::common::question::Question;
 use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
 use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;

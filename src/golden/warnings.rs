@@ -1,7 +1,7 @@
 //! Collects a test's warnings, and selects those to show.
 
 use crate::harness::{Diagnostic, Warning};
-use crate::tools::differences::KnownDifference;
+use crate::tools::common::differences::KnownDifference;
 use kmu_cluster_setup::run::journal::Difference;
 
 /// A test's warnings, in the order of its script.

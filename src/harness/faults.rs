@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::Diagnostic;
-use crate::tools::find_command;
-use crate::tools::start::unused_fault_warning;
-use crate::tools::untriggered::{Stage, has_outage_begun, untriggered};
+use crate::tools::catalog::find_command;
+use crate::tools::common::start::unused_fault_warning;
+use crate::tools::common::untriggered::{Stage, has_outage_begun, untriggered};
 use kmu_hsm::Cluster;
 use kmu_hsm::clock::Milliseconds;
 use kmu_hsm::settings::Node;

@@ -14,7 +14,7 @@ use super::client_options::{
 use super::file::pretty;
 use super::manifest;
 use super::tool_error::{FileError, ToolError};
-use crate::tools::configuration_directory;
+use crate::tools::common::start::configuration_directory;
 use kmu_cluster_setup::client_file::NO_ADDRESS;
 use kmu_cluster_setup::read_whole::read_text;
 use kmu_cluster_setup::typography;

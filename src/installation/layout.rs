@@ -9,7 +9,7 @@ use super::Package;
 use super::configure::server;
 use super::configure_client::TOOLS;
 use super::file::{File, PROGRAM, pretty};
-use crate::tools::error_hints;
+use crate::tools::common::error_hints;
 use kmu_hsm::crypto::pem;
 use kmu_hsm::settings::Settings;
 use kmu_hsm::store::Store;

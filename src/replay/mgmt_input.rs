@@ -11,7 +11,7 @@ use crate::shell::input::words::{self, Word};
 use crate::tools::cloudhsm_mgmt_util::parameter::ValueKind;
 use crate::tools::cloudhsm_mgmt_util::tool::{approval_files, asks_for_signed_file, parse};
 use crate::tools::cloudhsm_mgmt_util::wording::{NO_PASSWORD, PASSWORDS_DIFFER};
-use crate::tools::question::Question;
+use crate::tools::common::question::Question;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::InitialUser;

@@ -8,8 +8,8 @@ use super::step::ReplayStep;
 use crate::harness::faults::UntriggeredFaults;
 use crate::shell::Explanation;
 use crate::shell::tool::LineOutcome;
+use crate::tools::catalog::passwords::TranscriptMask;
 use crate::tools::key_mgmt_util::output::varying::reports;
-use crate::tools::passwords::TranscriptMask;
 use kmu_hsm::key::Key;
 use kmu_hsm::settings::InitialUser;
 

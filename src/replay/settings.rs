@@ -5,7 +5,7 @@ use super::error::SettingError;
 use crate::recording::settings::{MODE_SETTINGS, SETUP_SETTINGS};
 use crate::session_options::is_fault;
 use crate::shell::completion::suggest::is_typo;
-use crate::tools::find_command;
+use crate::tools::catalog::find_command;
 
 /// The options that belong in a `# kmu:` line.
 const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];

@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
 use crate::tools::cloudhsm_mgmt_util;
-use crate::tools::differences::{KnownDifference, Severity};
+use crate::tools::common::differences::{KnownDifference, Severity};
 use kmu_cluster_setup::cryptoki;
 use kmu_cluster_setup::run::journal::{
     Argument, CallResult, Cause, Difference, RequestKind, SentRequest,

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::key_state::{Attributes, ID, LABEL};
-use crate::tools::key_table::id_text;
+use crate::tools::common::key_table::id_text;
 use kmu_hsm::attribute::{Attribute, AttributeNumber};
 use kmu_hsm::inventory::Entry;
 use kmu_hsm::store::UserRow;

@@ -9,7 +9,7 @@ use crate::files::private_dir::temp_dir;
 use crate::shell::input::secrets::MASK;
 use crate::shell::input::words::quoted;
 use crate::tools::cloudhsm_cli;
-use crate::tools::differences;
+use crate::tools::common::differences;
 use kmu_cluster_setup::run::journal::{Argument, CallResult, Difference, Event, Thread};
 
 /// `directory` is the directory that the program was started in.

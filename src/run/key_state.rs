@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::tools::key_table::Row;
+use crate::tools::common::key_table::Row;
 use kmu_hsm::attribute::{ATTRIBUTES, Attribute, AttributeValue};
 use kmu_hsm::key::{Class, Key};
 use kmu_hsm::store::KeyRow;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::session_options::{ClockChoice, SessionOptions};
-use crate::tools::find_target;
+use crate::tools::catalog::find_target;
 use kmu_cluster_setup::Options;
 use kmu_cluster_setup::run::Conditions;
 

@@ -13,8 +13,8 @@ use super::testbed::{ClusterCopy, Testbed};
 use super::{Error, untriggered};
 use crate::shell::output::escape::{escape_controls, escape_json};
 use crate::shell::presentation::Format;
-use crate::tools::differences::Severity;
-use crate::tools::key_table::{KeyTable, Layout, Row};
+use crate::tools::common::differences::Severity;
+use crate::tools::common::key_table::{KeyTable, Layout, Row};
 use kmu_cluster_setup::run::Progress;
 
 // The headings of a text report.

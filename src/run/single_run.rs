@@ -11,7 +11,7 @@ use super::{Error, RunOptions, Scenario, Status, expected, explanation, report_f
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::presentation::Format;
 use crate::shell::warn;
-use crate::tools::untriggered::Stage;
+use crate::tools::common::untriggered::Stage;
 
 struct FinishedRun {
     report: Report,

@@ -1,8 +1,8 @@
 //! Warns about the faults that a run never triggered.
 
 use super::Scenario;
-use crate::tools::find_target;
-use crate::tools::untriggered::untriggered;
+use crate::tools::catalog::find_target;
+use crate::tools::common::untriggered::untriggered;
 use kmu_cluster_setup::read_settings;
 use kmu_cluster_setup::read_whole::read_text;
 use kmu_cluster_setup::run::Progress;

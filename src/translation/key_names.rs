@@ -2,7 +2,7 @@
 
 use super::syntax::Tree;
 use super::word::ShellWord;
-use crate::tools::key_name::KeyName;
+use crate::tools::common::key_name::KeyName;
 
 /// The kinds of syntax node whose text the shell replaces.
 const EXPANSIONS: [&str; 5] = [

@@ -10,7 +10,7 @@ use super::word::ShellWord;
 use crate::shell::quoting::quoted;
 use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 use crate::tools::cloudhsm_mgmt_util::parameter::ValueKind;
-use crate::tools::question::Question;
+use crate::tools::common::question::Question;
 use kmu_hsm::user::PASSWORD_LENGTH;
 
 /// The number of the quorum service that controls the commands that manage users.

@@ -32,7 +32,7 @@ mod wrapped_keys;
 use std::path::Path;
 
 use crate::recording::Recording;
-use crate::tools::command_names;
+use crate::tools::catalog::command_names;
 use kmu_cluster_setup::text::utf8;
 use kmu_cluster_setup::typography;
 use kmu_hsm::settings::InitialUser;

@@ -3,7 +3,7 @@
 
 use super::command_names;
 use crate::recording::{LineKind, Recording, prompt};
-use crate::tools::question::Question;
+use crate::tools::common::question::Question;
 use kmu_cluster_setup::typography::as_typed;
 
 /// The text after the prompt, or `None` if the line has no prompt. A bullet before a known command

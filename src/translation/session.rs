@@ -10,8 +10,8 @@ use super::script::ScriptWriter;
 use super::table;
 use super::word::ShellWord;
 use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
+use crate::tools::common::question::Question;
 use crate::tools::key_mgmt_util::commands;
-use crate::tools::question::Question;
 
 /// Whether `line` is a `cloudhsm_mgmt_util` command that asks for confirmation.
 pub fn asks_to_confirm(line: &str) -> bool {

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use kmu::tools::find_command;
+use kmu::tools::catalog::find_command;
 use kmu_cluster_setup::Options;
 use kmu_cluster_setup::cluster_file::{self, parse};
 use kmu_hsm::settings::Settings;

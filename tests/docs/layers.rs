@@ -6,7 +6,8 @@ use regex::Regex;
 
 use crate::documents::{files, read};
 
-const TOOLS: [&str; 3] = ["key_mgmt_util", "cloudhsm_mgmt_util", "cloudhsm_cli"];
+const TOOL_FOLDERS: [&str; 5] =
+    ["catalog", "cloudhsm_cli", "cloudhsm_mgmt_util", "common", "key_mgmt_util"];
 
 /// The modules or crates directly in `directory` that the page lists, from the top layer down.
 fn layers(directory: &str) -> Vec<String> {
@@ -41,14 +42,14 @@ fn imports(code: &str, depth: usize) -> Vec<String> {
     names
 }
 
-/// The tools whose modules `code` imports or names in a path.
-fn imported_tools(code: &str) -> Vec<&'static str> {
+/// The folders of `src/tools` that `code` imports or names in a path.
+fn imported_folders(code: &str) -> Vec<&'static str> {
     let code = without_comments_and_tests(code);
     let mut imported = Vec::new();
-    for tool in TOOLS {
-        let pattern = format!(r"(?m)^\s*(pub\S* )?use [^;]*\b{tool}\b|\b{tool}::");
+    for folder in TOOL_FOLDERS {
+        let pattern = format!(r"(?m)^\s*(pub\S* )?use [^;]*\b{folder}\b|\b{folder}::");
         if Regex::new(&pattern).unwrap().is_match(&code) {
-            imported.push(tool);
+            imported.push(folder);
         }
     }
     imported
@@ -99,26 +100,32 @@ fn only_the_command_line_imports_golden_or_replay() {
 }
 
 #[test]
-fn imported_tools_are_found_in_every_form() {
+fn imported_folders_are_found_in_every_form() {
     let code = "use super::{a,\n    key_mgmt_util as b};\nf(super::cloudhsm_cli::NAME);\n\
         warn(\"use cloudhsm_mgmt_util\"); // and\n// cloudhsm_mgmt_util::NAME";
-    assert_eq!(imported_tools(code), ["key_mgmt_util", "cloudhsm_cli"]);
+    assert_eq!(imported_folders(code), ["cloudhsm_cli", "key_mgmt_util"]);
 }
 
 #[test]
-fn only_the_listed_modules_import_a_tool() {
-    let page = read("docs/dev/architecture.md");
-    let row = Regex::new(r"(?m)^\| `src/tools/([\w.]+)/?` \|").unwrap();
-    let listed: BTreeSet<_> = row.captures_iter(&page).map(|row| row[1].to_owned()).collect();
+fn no_tool_imports_another_and_common_imports_neither_a_tool_nor_the_catalog() {
+    let mut folders = BTreeSet::new();
+    for file in files("src/tools/") {
+        let Some((folder, _)) = file["src/tools/".len()..].split_once('/') else {
+            assert_eq!(file, "src/tools/mod.rs", "move this file to common or catalog");
+            continue;
+        };
+        folders.insert(folder.to_owned());
 
-    let mut importing = BTreeSet::new();
-    for file in files("src/tools/").into_iter().filter(|file| file.ends_with(".rs")) {
-        let module = file["src/tools/".len()..].split('/').next().unwrap();
-        if imported_tools(&read(&file)).iter().any(|tool| *tool != module) {
-            importing.insert(module.to_owned());
+        for imported in imported_folders(&read(&file)) {
+            let is_allowed = match folder {
+                "catalog" => true,
+                "common" => imported == "common",
+                tool => [tool, "catalog", "common"].contains(&imported),
+            };
+            assert!(is_allowed, "{file} imports {imported}");
         }
     }
-    assert_eq!(importing, listed);
+    assert_eq!(Vec::from_iter(folders), TOOL_FOLDERS);
 }
 
 #[test]

@@ -90,7 +90,7 @@ fn every_kmu_environment_variable_is_documented() {
 
 #[test]
 fn compatibility_page_lists_the_differences_that_a_run_reports() {
-    use kmu::tools::differences::{DIFFERENCES, KnownDifference, Scope, Severity};
+    use kmu::tools::common::differences::{DIFFERENCES, KnownDifference, Scope, Severity};
 
     let page = COMPATIBILITY.replace('`', "");
     let (_, table) = page.split_once("| Kind | Message | Reported |\n|---|---|---|\n").unwrap();

@@ -1,6 +1,6 @@
 //! An operation that AWS would refuse gets a warning at the prompt, in scripts and in golden tests.
 
-use kmu::tools::differences::{DIFFERENCES, Scope};
+use kmu::tools::common::differences::{DIFFERENCES, Scope};
 use kmu_cluster_setup::run::journal::Difference;
 use serde_json::{Value, json};
 

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use crate::support::repl::{Repl, code, found};
 use crate::support::{LOGIN, Scratch};
-use kmu::tools::find_command;
+use kmu::tools::catalog::find_command;
 use kmu_cluster_setup::fault_words;
 use kmu_hsm::settings::Settings;
 

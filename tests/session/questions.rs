@@ -1,7 +1,7 @@
 //! The questions that commands declare, and lines that are read as invalid answers to them.
 
 use kmu::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
-use kmu::tools::question::Question;
+use kmu::tools::common::question::Question;
 
 use crate::support::rng::{Rng, repetitions};
 use crate::support::{LOGIN, Scratch};

@@ -18,7 +18,7 @@ use crate::session_options::SessionOptions;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::{report_error, without_passwords};
 use crate::shell::output::{color, workflow_commands, wrap};
-use crate::tools::untriggered::Stage;
+use crate::tools::common::untriggered::Stage;
 pub use status::Status;
 use text::TextStyle;
 

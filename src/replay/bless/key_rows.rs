@@ -6,8 +6,8 @@ use crate::replay::compare::match_mode::MatchMode;
 use crate::replay::compare::roles::RoleMap;
 use crate::replay::playback::StepResult;
 use crate::replay::step::ReplayStep;
+use crate::tools::common::key_table;
 use crate::tools::key_mgmt_util::output::Item;
-use crate::tools::key_table;
 
 /// If a step printed a key table that differs from the recording, returns that table with the
 /// recording's handles in its first column.

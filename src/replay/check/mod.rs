@@ -25,8 +25,8 @@ use crate::harness::{Diagnostic, Error, Outcome, current_dir};
 use crate::recording::{Recording, line};
 use crate::session_options::{SessionOptions, with_absolute_paths};
 use crate::shell::input::words::quoted;
+use crate::tools::common::start::Start;
 use crate::tools::key_mgmt_util::output::Item;
-use crate::tools::start::Start;
 use script::ScriptRun;
 
 /// Checks the script on standard input against the recording in `file`, and reports to `sink`.

@@ -21,8 +21,8 @@ use crate::shell::memory_io::MemoryIo;
 use crate::shell::recorder::Header;
 use crate::shell::tool::{LineOutcome, Tool};
 use crate::shell::{Explanation, Shell, ShellOptions};
+use crate::tools::common::start::{OpenTool, RecordingTarget, Start};
 use crate::tools::key_mgmt_util::run::InputMode;
-use crate::tools::start::{OpenTool, RecordingTarget, Start};
 use crate::tools::{cloudhsm_mgmt_util, key_mgmt_util};
 
 /// A script's new recording, with what a recording doesn't store.

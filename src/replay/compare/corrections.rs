@@ -1,6 +1,6 @@
 //! Known errors in the output of earlier kmu versions. Recordings that contain them still pass.
 
-use crate::tools::question::Question;
+use crate::tools::common::question::Question;
 
 /// Text that earlier kmu versions printed incorrectly, as (current text, old text) pairs. A
 /// recording passes with either one.

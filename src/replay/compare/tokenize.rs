@@ -5,12 +5,12 @@ use std::ops::Range;
 
 use super::match_mode::{MatchMode, MatchModes};
 use super::shape::{self, MIN_RANDOM_LENGTH, Shape};
+use crate::tools::common::key_table;
 use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::key_mgmt_util::output::varying::{
     AFTER_HANDLES, BEFORE_HANDLES, BEFORE_WRAPPED_LENGTH, KEY_LENGTH, KEY_MATERIAL, KEY_WRAPPED,
     LISTS, RESULT_DATA, ROWS, SESSION_HANDLE, is_bytes,
 };
-use crate::tools::key_table;
 
 /// The unit of comparison: one line, or several lines that form one value, such as a modulus.
 #[derive(Clone, Debug, PartialEq, Eq)]

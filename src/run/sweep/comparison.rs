@@ -10,7 +10,7 @@ use super::outcome::{Damage, RunOutcome};
 use crate::run::item::Item;
 use crate::run::key_state::{Attributes, ID, KeyState, LABEL};
 use crate::run::snapshot::Snapshot;
-use crate::tools::key_table::id_text;
+use crate::tools::common::key_table::id_text;
 
 #[derive(Clone, Copy)]
 pub struct Comparison<'a> {

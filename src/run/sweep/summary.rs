@@ -11,7 +11,7 @@ use crate::run::{Error, Scenario};
 use crate::shell::output::escape::{escape_controls, escape_json, escape_output};
 use crate::shell::output::workflow_commands::{escape_commands, escape_commands_in_json};
 use crate::shell::presentation::Format;
-use crate::tools::differences::{DIFFERENCES, Severity};
+use crate::tools::common::differences::{DIFFERENCES, Severity};
 use crate::tools::key_mgmt_util::output::json::failure_object;
 use kmu_cluster_setup::run::journal::RequestKind;
 

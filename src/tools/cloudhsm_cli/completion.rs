@@ -5,7 +5,7 @@ use clap::{Arg, Command, ValueHint};
 use super::commands::prompt_commands;
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::input::words::Word;
-use crate::tools::completion_source::CompletionSource;
+use crate::tools::common::completion_source::CompletionSource;
 
 /// Completes the next word of a line.
 pub fn next(words: &[Word], known: &CompletionSource) -> NextWord {

@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 
-use crate::tools::start::configuration_directory;
+use crate::tools::common::start::configuration_directory;
 use kmu_client::ClusterConfig;
 use kmu_cluster_setup::Options;
 use kmu_cluster_setup::client_file::ClientFile;

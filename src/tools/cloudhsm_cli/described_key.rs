@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::attributes::Attributes;
 use super::context::Context;
 use super::response::Failure;
-use crate::tools::key_name::reference;
+use crate::tools::common::key_name::reference;
 use kmu_hsm::Answer;
 use kmu_hsm::key::Key;
 use kmu_hsm::names::{Handle, UserId};

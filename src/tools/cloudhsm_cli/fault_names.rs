@@ -83,8 +83,8 @@ mod tests {
     use clap::Command;
 
     use super::*;
+    use crate::tools::catalog::find_command;
     use crate::tools::cloudhsm_cli::commands::prompt_commands;
-    use crate::tools::find_command;
 
     /// The commands that are deliberately missing from `NAMES`: the login, which uses `LOGIN`, and
     /// those that send no request.

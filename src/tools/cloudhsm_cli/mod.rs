@@ -25,6 +25,6 @@ mod synopsis;
 pub mod tool;
 mod usage_errors;
 
-use crate::tools::tool_kind::ToolKind;
+use crate::tools::common::tool_kind::ToolKind;
 
 pub const NAME: &str = ToolKind::CloudhsmCli.name();

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::context::Context;
 use super::fault_names::APPROVAL;
 use super::response::Failure;
-use crate::tools::base64;
+use crate::tools::common::base64;
 use kmu_cluster_setup::text::utf8;
 use kmu_cluster_setup::typography;
 use kmu_hsm::return_code::ReturnCode;

@@ -5,7 +5,7 @@ use serde::Serialize;
 use crate::shell::Hint;
 use crate::shell::output::escape::escape_json;
 use crate::shell::tool::Console;
-use crate::tools::key_name::reference;
+use crate::tools::common::key_name::reference;
 use kmu_client::Error;
 use kmu_cluster_setup::run::journal::{self, Cause, Event};
 use kmu_hsm::return_code::ReturnCode;

@@ -7,7 +7,7 @@ use super::completion::{CommandWords, command_of, option_of, takes_several};
 use crate::shell::input::filters::rejoin_quoted_filters;
 use crate::shell::input::secrets::{HistoryEntry, Secrecy};
 use crate::shell::input::words::{Word, asks_for_help};
-use crate::tools::passwords::{ParsedCommand, with_malformed_words};
+use crate::tools::catalog::passwords::{ParsedCommand, with_malformed_words};
 
 const SECRET: [&str; 2] = ["password", "change-password"];
 

@@ -9,7 +9,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, Error};
 
 use crate::shell::presentation::Persona;
-use crate::tools::value_names;
+use crate::tools::common::value_names;
 
 const MAX_ERRORS: usize = 8;
 

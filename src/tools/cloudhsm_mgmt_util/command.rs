@@ -6,7 +6,7 @@ use super::context::Context;
 use super::parameter::{Form, HIDDEN, Parameter, ValueKind};
 use crate::shell::input::words::Word;
 use crate::shell::tool::LineOutcome;
-use crate::tools::question::Question;
+use crate::tools::common::question::Question;
 use kmu_hsm::fault::Operation;
 
 /// The modes in which a command can be used.

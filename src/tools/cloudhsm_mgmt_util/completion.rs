@@ -6,8 +6,8 @@ use super::parameter::{Parameter, ValueKind};
 use super::wording::Wording;
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::input::words::Word;
-use crate::tools::completion_source::{CompletionSource, user_ids};
-use crate::tools::value_names;
+use crate::tools::common::completion_source::{CompletionSource, user_ids};
+use crate::tools::common::value_names;
 
 pub struct CompletionContext<'a> {
     pub wording: Wording,

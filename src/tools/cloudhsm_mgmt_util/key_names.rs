@@ -5,7 +5,7 @@ use super::parameter::Parameter;
 use super::secrets;
 use super::servers::Servers;
 use crate::shell::input::words::{Word, quoted};
-use crate::tools::key_name::{KeyName, NO_KEY, Unresolved};
+use crate::tools::common::key_name::{KeyName, NO_KEY, Unresolved};
 use kmu_hsm::key::Class;
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;

@@ -23,7 +23,7 @@ pub mod servers;
 pub mod tool;
 pub mod wording;
 
-use crate::tools::tool_kind::ToolKind;
+use crate::tools::common::tool_kind::ToolKind;
 use wording::Wording;
 
 pub const NAME: &str = ToolKind::CloudhsmMgmtUtil.name();

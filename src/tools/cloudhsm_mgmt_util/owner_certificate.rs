@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use super::config_file;
-use crate::tools::start::configuration_directory;
+use crate::tools::common::start::configuration_directory;
 
 /// The standard path of the cluster owner's certificate in an installation of AWS's client package.
 const PACKAGED_CERTIFICATE: &str = "/opt/cloudhsm/etc/customerCA.crt";

@@ -1,6 +1,6 @@
 //! The types that declare a command's arguments, and the parameters that several commands share.
 
-use crate::tools::key_name::{ALL_CLASSES, KeyName};
+use crate::tools::common::key_name::{ALL_CLASSES, KeyName};
 use kmu_hsm::key::Class;
 
 /// What an argument stands for.

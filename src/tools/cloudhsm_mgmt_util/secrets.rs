@@ -6,7 +6,7 @@ use super::parameter::{HIDDEN, ValueKind};
 use crate::shell::input::secrets::{HistoryEntry, Secrecy};
 use crate::shell::input::words::Word;
 use crate::shell::presentation::Persona;
-use crate::tools::passwords::{ParsedCommand, with_malformed_words};
+use crate::tools::catalog::passwords::{ParsedCommand, with_malformed_words};
 use kmu_hsm::attribute::Attribute;
 
 /// Classifies each word as a password (`Secret`), a possible password in the wrong position

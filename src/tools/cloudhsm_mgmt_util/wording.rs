@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::config_file::ServerEntry;
 use crate::recording::prompt;
-use crate::tools::question::Question;
+use crate::tools::common::question::Question;
 use kmu_hsm::settings::{Firmware, Vendor};
 
 /// Which version of `cloudhsm_mgmt_util` to imitate in prompts and messages.

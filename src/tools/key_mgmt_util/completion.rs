@@ -5,7 +5,7 @@ use super::language::{Argument, Command, Declaration, ValueHint};
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::input::words::Word;
 use crate::shell::inspect::{Inspection, PREFIX, SYNTAX};
-use crate::tools::completion_source::{CompletionSource, user_ids};
+use crate::tools::common::completion_source::{CompletionSource, user_ids};
 use kmu_hsm::settings::Vendor;
 
 /// Completes the word that follows `words`. `known` supplies the cluster's keys and users.

@@ -7,7 +7,7 @@ use super::reply::Reply;
 use crate::shell::input::words::Word;
 use crate::shell::journal::note_difference;
 use crate::shell::tool::{Console, NoAnswer};
-use crate::tools::question::Question;
+use crate::tools::common::question::Question;
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;

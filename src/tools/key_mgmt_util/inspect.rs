@@ -9,9 +9,9 @@ use crate::hexadecimal;
 use crate::shell::Hint;
 use crate::shell::inspect::{self, FileInspection, Found, Inspection};
 use crate::shell::tool::{Console, LineOutcome};
-use crate::tools::error_hints;
-use crate::tools::key_name::{KeyName, plain_label_hint};
-use crate::tools::key_table::{KeyTable, Layout};
+use crate::tools::common::error_hints;
+use crate::tools::common::key_name::{KeyName, plain_label_hint};
+use crate::tools::common::key_table::{KeyTable, Layout};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Session, Status};
 

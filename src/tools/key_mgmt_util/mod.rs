@@ -15,6 +15,6 @@ pub mod run;
 pub mod secrets;
 pub mod tool;
 
-use crate::tools::tool_kind::ToolKind;
+use crate::tools::common::tool_kind::ToolKind;
 
 pub const NAME: &str = ToolKind::KeyMgmtUtil.name();

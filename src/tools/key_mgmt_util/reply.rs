@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use zeroize::Zeroizing;
 
 use crate::shell::Hint;
-use crate::tools::error_hints;
-use crate::tools::existence::UNKNOWN_KEY;
+use crate::tools::common::error_hints;
+use crate::tools::common::existence::UNKNOWN_KEY;
 use crate::tools::key_mgmt_util::language::{Message, UnreadableFile, Usage};
 use kmu_cluster_setup::key_file::Unusable;
 use kmu_hsm::crypto::signature::Verdict;

@@ -14,11 +14,13 @@ use crate::shell::output::messages::report_error;
 use crate::shell::output::workflow_commands::escape_commands_in_json;
 use crate::shell::presentation::{Format, Persona};
 use crate::shell::{self, Ended, Shell, SilentCommand, journal, print};
-use crate::tools::command_finder::CommandFinder;
-use crate::tools::environment_login::{self, CompletedLogin};
-use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
-use crate::tools::start::{OpenTool, RawArguments, Start, configuration_directory, sdk3_session};
-use crate::tools::tool_kind::ToolKind;
+use crate::tools::catalog::command_finder::CommandFinder;
+use crate::tools::common::environment_login::{self, CompletedLogin};
+use crate::tools::common::greeting::{DocumentedPasswords, LoginSyntax};
+use crate::tools::common::start::{
+    OpenTool, RawArguments, Start, configuration_directory, sdk3_session,
+};
+use crate::tools::common::tool_kind::ToolKind;
 use kmu_client::sdk_3_file::{self, DAEMON_FILE};
 use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_cluster_setup::{Error, read_settings};

@@ -4,7 +4,7 @@ use super::commands::{self, COMMANDS};
 use super::language::{AnyFlag, Argument, Command, Declaration, ValueHint};
 use crate::shell::input::secrets::{HistoryEntry, Secrecy};
 use crate::shell::input::words::Word;
-use crate::tools::passwords::{ParsedCommand, with_malformed_words};
+use crate::tools::catalog::passwords::{ParsedCommand, with_malformed_words};
 use kmu_hsm::user::PASSWORD_LENGTH;
 
 /// The switch that prompts for the password.

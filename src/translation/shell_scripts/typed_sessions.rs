@@ -4,7 +4,7 @@
 use super::invocations::session_tool;
 use super::markdown::{Line, Place};
 use crate::tools::cloudhsm_mgmt_util::commands::{self, Lookup};
-use crate::tools::question::Question;
+use crate::tools::common::question::Question;
 use crate::translation::legacy_tool::LegacyTool;
 use crate::translation::placeholders::{Variables, escaped};
 use crate::translation::session::asks_to_confirm;

@@ -5,7 +5,7 @@
 
 use std::process::Command;
 
-use kmu::tools::find_command;
+use kmu::tools::catalog::find_command;
 use kmu_cluster_setup::{Profile, fault_words};
 use kmu_hsm::settings::Settings;
 

@@ -7,5 +7,5 @@ pub use serde::Serialize;
 
 pub use crate::tools::cloudhsm_cli::context::Context;
 pub use crate::tools::cloudhsm_cli::response::{CommandResult, Failure, done, success};
-pub use crate::tools::key_name::reference;
+pub use crate::tools::common::key_name::reference;
 pub use kmu_hsm::fault::Operation;

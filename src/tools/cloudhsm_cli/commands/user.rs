@@ -9,7 +9,7 @@ use super::prelude::*;
 use super::registration::Registration;
 use super::replicate::ReplicateUser;
 use super::{NamedUser, Role};
-use crate::tools::user_name;
+use crate::tools::common::user_name;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::{LoginType, User, UserType};
 use kmu_hsm::{Answer, Credentials, Status};

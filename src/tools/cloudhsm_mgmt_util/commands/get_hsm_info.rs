@@ -1,7 +1,7 @@
 //! The `getHSMInfo` command.
 
-use crate::tools::FIRMWARE_ID;
 use crate::tools::cloudhsm_mgmt_util::command::Command;
+use crate::tools::common::FIRMWARE_ID;
 use kmu_hsm::HsmInformation;
 use kmu_hsm::information::FipsState;
 

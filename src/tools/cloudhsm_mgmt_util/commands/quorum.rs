@@ -6,7 +6,7 @@ use super::prelude::*;
 use crate::shell::presentation::Persona;
 use crate::tools::cloudhsm_mgmt_util::commands::login::login_type;
 use crate::tools::cloudhsm_mgmt_util::read_file::read_file;
-use crate::tools::error_hints;
+use crate::tools::common::error_hints;
 use kmu_cluster_setup::key_file::read_public_key;
 use kmu_hsm::QuorumKey;
 use kmu_hsm::token::Service;

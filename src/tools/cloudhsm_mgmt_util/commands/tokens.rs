@@ -5,8 +5,8 @@ use std::path::Path;
 
 use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
-use crate::tools::approvals::{self, ApprovalError, Approvals};
 use crate::tools::cloudhsm_mgmt_util::commands::quorum::service;
+use crate::tools::common::approvals::{self, ApprovalError, Approvals};
 use kmu_hsm::{DeleteTokens, GetToken, TokenInfo};
 
 const OFFICER: Parameter = Parameter::new("CO name", ValueKind::UserName);

@@ -5,7 +5,7 @@ use crate::shell::Hint;
 use crate::shell::presentation::Persona;
 use crate::tools::cloudhsm_mgmt_util::commands::login::login_type;
 use crate::tools::cloudhsm_mgmt_util::second_factor::{self, SignedChallenge};
-use crate::tools::user_name;
+use crate::tools::common::user_name;
 use kmu_hsm::Credentials;
 use kmu_hsm::user::{LoginType, UserType};
 

@@ -1,8 +1,8 @@
 //! `approveToken` submits the tokens and signatures listed in a template.
 
 use super::prelude::*;
-use crate::tools::approval_file::{self, ApprovalTemplate};
-use crate::tools::approvals::{self, ApprovalError, Approvals};
+use crate::tools::common::approval_file::{self, ApprovalTemplate};
+use crate::tools::common::approvals::{self, ApprovalError, Approvals};
 use crate::tools::key_mgmt_util::language::{GUARDED_PAIR, TOKEN};
 
 static TEMPLATE: Flag<PathBuf> = Flag::required(

@@ -1,7 +1,7 @@
 //! Points out the arguments that may have made a command fail.
 
 use super::new_key_flags;
-use crate::tools::existence::{UNKNOWN_KEY, is_unknown_key, is_unknown_user};
+use crate::tools::common::existence::{UNKNOWN_KEY, is_unknown_key, is_unknown_user};
 use crate::tools::key_mgmt_util::language::Arguments;
 use kmu_hsm::Session;
 use kmu_hsm::names::{Handle, UserId};

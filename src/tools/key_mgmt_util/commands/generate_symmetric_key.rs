@@ -7,7 +7,7 @@ use super::new_key_flags::{
 };
 use super::new_key_flags::{SESSION, TIMEOUT, USERS, WRAP_WITH_TRUSTED};
 use super::prelude::*;
-use crate::tools::error_hints;
+use crate::tools::common::error_hints;
 use kmu_hsm::GenerateSymmetricKey;
 use kmu_hsm::information::FipsState;
 use kmu_hsm::key::KeyType;

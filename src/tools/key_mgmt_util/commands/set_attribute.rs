@@ -3,7 +3,7 @@
 use super::key_flags::OBJECT;
 use super::prelude::*;
 use crate::shell::tool::NoAnswer;
-use crate::tools::question::Question;
+use crate::tools::common::question::Question;
 use kmu_hsm::Status;
 use kmu_hsm::attribute::{Attribute, AttributeNumber};
 

@@ -10,7 +10,7 @@ use super::wrap_key::{
     ignored_flags, note_custom_iv, read_mechanism, wrap_mechanism,
 };
 use super::{finish, key_flags};
-use crate::tools::error_hints;
+use crate::tools::common::error_hints;
 use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
 use kmu_hsm::crypto::wrap::Mechanism;
 use kmu_hsm::key::Class;

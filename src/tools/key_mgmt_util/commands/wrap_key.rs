@@ -6,7 +6,7 @@ use std::path::Path;
 use super::prelude::*;
 use super::{key_flags, output_file};
 use crate::files::write_file::{NewFile, Readers, is_same_file};
-use crate::tools::differences::is_generated_rsa_private_key;
+use crate::tools::common::differences::is_generated_rsa_private_key;
 use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::crypto::wrap::{DEFAULT_IV, Hash, Mechanism};

@@ -9,7 +9,7 @@ use super::read;
 use super::value::ValueHint;
 use crate::shell::completion::suggest;
 use crate::shell::input::words::{Word, asks_for_help, quoted};
-use crate::tools::key_name::{NO_KEY, Unresolved};
+use crate::tools::common::key_name::{NO_KEY, Unresolved};
 use kmu_cluster_setup::typography::is_dash;
 use kmu_hsm::Session;
 use kmu_hsm::names::Handle;

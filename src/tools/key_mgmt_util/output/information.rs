@@ -3,7 +3,7 @@
 use kmu_hsm::information::{FipsState, HsmInformation, OFFICER_SERVICES, PartitionInformation};
 use kmu_hsm::names::{MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH};
 
-use crate::tools::FIRMWARE_ID;
+use crate::tools::common::FIRMWARE_ID;
 
 /// The HSM label that `getHSMInfo` prints.
 const LABEL: &str = "kmu";

@@ -8,11 +8,11 @@ use super::files::{
 };
 use super::templates::Style;
 use super::{attribute_file, extended_help, help, information, key_list, keys, lists, tokens};
+use crate::tools::common::question::Question;
 use crate::tools::key_mgmt_util::commands::find;
 use crate::tools::key_mgmt_util::language::{Command, Message, Usage};
 use crate::tools::key_mgmt_util::reply::Reply;
 use crate::tools::key_mgmt_util::reply::{AttributesRead, Polled, PolledKey};
-use crate::tools::question::Question;
 use kmu_hsm::crypto;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::{User, UserType};

@@ -5,7 +5,7 @@ use super::share::note_shared_users;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::DescribedKey;
 use crate::tools::cloudhsm_cli::new_key::{FixedAttributes, template};
-use crate::tools::key_table::Storage;
+use crate::tools::common::key_table::Storage;
 use kmu_hsm::crypto::curve::{self, Curve};
 use kmu_hsm::crypto::ml_dsa::ParameterSet;
 use kmu_hsm::key::{Class, ML_DSA};

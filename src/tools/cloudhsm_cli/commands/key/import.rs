@@ -3,7 +3,7 @@
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::OneKey;
 use crate::tools::cloudhsm_cli::new_key::{FixedAttributes, template};
-use crate::tools::key_table::Storage;
+use crate::tools::common::key_table::Storage;
 use kmu_hsm::KeyMaterial;
 use kmu_hsm::crypto::asymmetric::Algorithm;
 use kmu_hsm::key::{Class, KeyType};

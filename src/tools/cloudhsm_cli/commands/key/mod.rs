@@ -15,7 +15,7 @@ mod wrap;
 use super::prelude::*;
 use super::replicate::ReplicateKey;
 use crate::tools::cloudhsm_cli::new_key::{FixedAttributes, template};
-use crate::tools::key_table::Storage;
+use crate::tools::common::key_table::Storage;
 use kmu_hsm::KeyTemplate;
 use kmu_hsm::key::{Class, KeyType};
 

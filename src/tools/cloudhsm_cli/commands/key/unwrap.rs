@@ -4,7 +4,7 @@ use super::mechanism::{GcmArgs, OaepArgs, hexadecimal, plain};
 use super::share::note_shared_users;
 use super::{NewSecretKey, Selection};
 use crate::tools::cloudhsm_cli::commands::prelude::*;
-use crate::tools::error_hints;
+use crate::tools::common::error_hints;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::wrap::Mechanism;
 use kmu_hsm::key::{Class, KeyType};

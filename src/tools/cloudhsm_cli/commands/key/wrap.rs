@@ -5,7 +5,7 @@ use base64ct::{Base64, Encoding};
 use super::mechanism::{GcmArgs, OaepArgs, plain};
 use crate::tools::cloudhsm_cli::attributes::hexadecimal;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
-use crate::tools::differences::is_generated_rsa_private_key;
+use crate::tools::common::differences::is_generated_rsa_private_key;
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::wrap::Mechanism;

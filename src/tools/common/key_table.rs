@@ -135,7 +135,7 @@ impl From<KeySize> for Value {
 }
 
 impl Storage {
-    pub(super) fn session_if(is_session_key: bool) -> Self {
+    pub(crate) fn session_if(is_session_key: bool) -> Self {
         if is_session_key { Self::Session } else { Self::Token }
     }
 

@@ -4,11 +4,11 @@
 
 use std::sync::LazyLock;
 
-use super::{cloudhsm_mgmt_util as mgmt_util, key_mgmt_util};
 use crate::recording::prompt;
 use crate::shell::completion::suggest::nearest;
 use crate::shell::input::secrets::{MASK, Secrecy, echoed};
 use crate::shell::input::words::Word;
+use crate::tools::{cloudhsm_mgmt_util as mgmt_util, key_mgmt_util};
 use kmu_cluster_setup::typography::is_invisible;
 
 /// The names of the SDK 3 commands that take a password.

@@ -4,14 +4,14 @@ mod commands;
 
 use std::ffi::OsStr;
 
-use super::environment_login::user_name;
-use super::tool_kind::ToolKind;
 use crate::shell::completion::suggest::nearest;
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::without_passwords;
 use crate::shell::presentation::Persona;
 use crate::shell::quoting::quoted;
 use crate::shell::{Hint, Presentation, keys};
+use crate::tools::common::environment_login::user_name;
+use crate::tools::common::tool_kind::ToolKind;
 use kmu_cluster_setup::{Options, PROFILES, environment};
 use kmu_hsm::Session;
 use kmu_hsm::user::UserType;

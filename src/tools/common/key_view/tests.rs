@@ -8,7 +8,7 @@ use unicode_width::UnicodeWidthStr;
 
 use super::*;
 use crate::shell::output::escape::escape_controls;
-use crate::tools::key_table::{KeySize, Storage};
+use crate::tools::common::key_table::{KeySize, Storage};
 use kmu_hsm::clock::Clock;
 use kmu_hsm::key::Class;
 use kmu_hsm::settings::Settings;

@@ -2,7 +2,7 @@
 
 use super::{Numbering, ShownKey, text};
 use crate::hexadecimal;
-use crate::tools::key_table::KeySize;
+use crate::tools::common::key_table::KeySize;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::key::Key;
 use kmu_hsm::token::Service;

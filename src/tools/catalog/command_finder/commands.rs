@@ -1,7 +1,7 @@
 //! The commands of each tool, and who may run them.
 
 use crate::shell::completion::suggest::starts_like;
-use crate::tools::tool_kind::ToolKind;
+use crate::tools::common::tool_kind::ToolKind;
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 
 /// The commands that work in every tool, whether or not its command table has them.
