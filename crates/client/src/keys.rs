@@ -1,4 +1,4 @@
-//! Builds keys from the raw components that programs supply: curve OIDs, points and big integers.
+//! Encodes curve OIDs and points, and builds keys from the raw components that programs supply.
 
 use kmu_hsm::KeyMaterial;
 use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
@@ -27,6 +27,29 @@ pub fn curve_oid(curve: &Curve) -> Vec<u8> {
 #[must_use]
 pub fn curve_of(key: &Key) -> Option<&'static Curve> {
     if key.key_type == KeyType::Ec { curve::by_nid(key.modulus_bits) } else { None }
+}
+
+/// An EC key's point as hsm2m.medium reports it: the whole SubjectPublicKeyInfo for Ed25519, and an
+/// OCTET STRING for other curves.
+#[must_use]
+pub fn ec_point(key: &Key) -> Vec<u8> {
+    // An EC key keeps its point in `modulus`.
+    if key.is_edwards() {
+        let public_key = PublicKey::from_point(&curve::ED25519, &key.modulus);
+        return public_key.map(|key| key.der).unwrap_or_default();
+    }
+    octet_string(&key.modulus)
+}
+
+/// Wraps an EC point in a DER OCTET STRING. Points are never longer than 255 bytes.
+#[must_use]
+pub fn octet_string(point: &[u8]) -> Vec<u8> {
+    let length = u8::try_from(point.len()).unwrap_or(u8::MAX);
+    if length < 0x80 {
+        [&[DER_OCTET_STRING, length], point].concat()
+    } else {
+        [&[DER_OCTET_STRING, DER_LONG_LENGTH, length], point].concat()
+    }
 }
 
 /// Strips the DER OCTET STRING header that PKCS#11 puts around a point, if there is one. The header

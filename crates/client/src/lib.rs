@@ -5,7 +5,7 @@
 //!   them. `sdk_3_file` reads Client SDK 3's files.
 //! - `client` holds a login and a pool of connections.
 //! - `rules` has the checks that the real client makes itself, `policy` says how they differ
-//!   between clients, and `keys` decodes imported keys.
+//!   between clients, and `keys` encodes points and decodes imported keys.
 //! - `process` handles forks and panics, and `log` writes a library's log.
 //! - `posix` inspects the process's signals and descriptors.
 #![deny(unsafe_code)]
@@ -33,7 +33,7 @@ pub use config::{
 pub use error::{Error, explain, fips_mode_hint};
 pub use escape::{escape_controls, needs_escaping};
 pub use export::is_withheld;
-pub use keys::{curve_of, curve_oid, raw_point, strip_leading_zeros};
+pub use keys::{curve_of, curve_oid, ec_point, octet_string, raw_point, strip_leading_zeros};
 pub use log::Logger;
 pub use open_clusters::reset_faults;
 pub use process::{PerProcess, call, lock, read_lock, write_lock};

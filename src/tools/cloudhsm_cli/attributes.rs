@@ -6,8 +6,8 @@ use serde_json::Value;
 use super::response::Failure;
 use crate::hexadecimal;
 use crate::shell::input::filters::pair;
+use kmu_client::{ec_point, octet_string};
 use kmu_hsm::attribute::Attribute;
-use kmu_hsm::crypto::asymmetric::PublicKey;
 use kmu_hsm::crypto::curve;
 use kmu_hsm::crypto::ml_dsa::ParameterSet;
 use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
@@ -236,40 +236,18 @@ pub fn bytes(text: &str) -> Option<Vec<u8>> {
     }
 }
 
-/// Encodes an EC key's point as hsm2m.medium reports it: as the whole SubjectPublicKeyInfo for
-/// Ed25519, and as an OCTET STRING for other curves.
-fn ec_point(key: &Key) -> Vec<u8> {
-    if key.is_edwards() {
-        let public_key = PublicKey::from_point(&curve::ED25519, &key.modulus);
-        return public_key.map(|key| key.der).unwrap_or_default();
-    }
-    octet_string(&key.modulus)
-}
-
 /// Whether `encoded` is the point of an EC key, either as it is printed or as an OCTET STRING.
 pub fn is_point_of(key: &Key, encoded: &[u8]) -> bool {
     encoded == ec_point(key) || encoded == octet_string(&key.modulus)
 }
 
 const SEQUENCE_TAG: u8 = 0x30;
-const OCTET_STRING_TAG: u8 = 4;
 
 /// The number of bytes before the point in an Ed25519 SubjectPublicKeyInfo.
 const ED25519_HEADER_LENGTH: usize = 12;
 
 /// In DER, this byte precedes a length of 128 to 255.
 const LONG_LENGTH: u8 = 0x81;
-
-fn octet_string(content: &[u8]) -> Vec<u8> {
-    // The cast can't truncate, because no EC point is longer than 255 bytes.
-    let length = content.len() as u8;
-    let header = if length < 128 {
-        vec![OCTET_STRING_TAG, length]
-    } else {
-        vec![OCTET_STRING_TAG, LONG_LENGTH, length]
-    };
-    [&header, content].concat()
-}
 
 /// Removes the header that `ec_point` adds, without checking it.
 pub fn bare_point(encoded: Vec<u8>) -> Vec<u8> {

@@ -3,11 +3,9 @@
 use std::collections::{HashMap, HashSet};
 
 use cryptoki_sys::*;
-use kmu_client::{curve_of, curve_oid};
+use kmu_client::{curve_of, curve_oid, ec_point, octet_string};
 use kmu_hsm::StoredCertificate;
 use kmu_hsm::attribute::Attribute;
-use kmu_hsm::crypto::asymmetric::PublicKey;
-use kmu_hsm::crypto::curve::ED25519;
 use kmu_hsm::key::Key;
 use kmu_hsm::names::Handle;
 
@@ -176,12 +174,9 @@ fn encode_attribute(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> V
         CKA_MODULUS_BITS => number(key.modulus_bits),
         CKA_PUBLIC_EXPONENT => key.public_exponent.clone(),
         CKA_EC_PARAMS => curve_of(key).map(curve_oid).unwrap_or_default(),
-        // For an Ed25519 key that appears as `CKK_EC` rather than `CKK_EC_EDWARDS`, return the
-        // whole SubjectPublicKeyInfo as the point, as CloudHSM does.
-        CKA_EC_POINT if key.is_edwards() && !kind.is_edwards() => {
-            PublicKey::from_point(&ED25519, &key.modulus).map(|key| key.der).unwrap_or_default()
-        }
-        CKA_EC_POINT => octet_string(&key.modulus),
+        // CloudHSM's own form for Ed25519 applies to `CKK_EC`, but not to `CKK_EC_EDWARDS`.
+        CKA_EC_POINT if kind.is_edwards() => octet_string(&key.modulus),
+        CKA_EC_POINT => ec_point(key),
         vendor::PARAMETER_SET => {
             number(key.parameter_set().map_or(0, vendor::parameter_set_number))
         }
@@ -200,11 +195,4 @@ fn generator(key: &Key, kind: KeyKind) -> CK_MECHANISM_TYPE {
         return CK_UNAVAILABLE_INFORMATION;
     }
     mechanisms::generator(kind).unwrap_or(CK_UNAVAILABLE_INFORMATION)
-}
-
-/// Wraps an EC point in a DER OCTET STRING. Points are never longer than 255 bytes.
-fn octet_string(point: &[u8]) -> Vec<u8> {
-    let length = u8::try_from(point.len()).unwrap_or(u8::MAX);
-    let header = if length < 0x80 { &[0x04, length][..] } else { &[0x04, 0x81, length] };
-    [header, point].concat()
 }
