@@ -141,8 +141,8 @@ impl Report {
         self.denies_warnings && warning.is_deniable
     }
 
-    /// The warnings for standard error and annotations. These omit the transcript of a test without
-    /// a golden file, so they also omit the warnings that only help to review it.
+    /// The warnings to print on standard error and in annotations. A test without a golden file has
+    /// no diff to review, so it shows only those that `--deny-warnings` would reject.
     fn shown_warnings(&self) -> impl Iterator<Item = &Warning> {
         let shows_diff = !matches!(self.status, Status::GoldenMissing { .. });
         self.warnings.iter().filter(move |warning| shows_diff || warning.is_deniable)

@@ -33,8 +33,9 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     }
 }
 
-/// Like [`secrecy`], for the report of `kmu run`. A report masks every word with a colon, except for
-/// a key name that the tool accepts. That includes a new label, so that saved reports still match.
+/// Like [`secrecy`], for the report of `kmu run`. A report masks every word that contains a colon,
+/// unless it is a key name that the tool accepts. Even a new label is masked, because saved reports
+/// expect that.
 pub(super) fn report_secrecy(words: &[Word], persona: Persona) -> Option<Vec<Secrecy>> {
     let mut classes = secrecy(words)?;
     let (name, arguments) = words.split_first()?;

@@ -18,7 +18,8 @@ pub enum Severity {
 /// Where a difference is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
-    /// Only in `kmu run` and `kmu sweep`.
+    /// In `kmu run` and `kmu sweep`. The shell and `kmu test` print no warning, although an endless
+    /// wait for `-min_srv` fails a test.
     Run,
     /// Also in the `key_mgmt_util` shell and in `kmu test`, because AWS would refuse the operation
     /// itself, however it was typed.
