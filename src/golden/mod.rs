@@ -35,7 +35,7 @@ pub struct TestOptions {
     #[arg(long)]
     bless: bool,
 
-    /// Fail a test if AWS would refuse one of its commands
+    /// Fail a test that has a warning about AWS
     #[arg(long)]
     deny_warnings: bool,
 

@@ -1,4 +1,4 @@
-//! `--deny-warnings` fails the tests that AWS would refuse, and no others.
+//! `--deny-warnings` fails the tests that have a warning about AWS, and no others.
 
 use super::{ROOT, bless, snapshot, suite, test};
 use crate::support::Finished;
