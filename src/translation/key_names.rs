@@ -41,7 +41,7 @@ fn has_literal_at_sign(written: &str) -> bool {
         return true;
     }
 
-    // The parser's depth limit also limits the recursion.
+    // Give up on a word that is nested too deeply to parse, so that the recursion is bounded.
     if tree.parsed_until < command.len() {
         return false;
     }
