@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use similar::{Algorithm, ChangeTag, DiffOp, capture_diff_slices_deadline};
 
-use crate::tools::catalog::passwords::TranscriptMask;
+use crate::tools::catalog::transcript_mask::TranscriptMask;
 
 /// How long to search for a minimal diff before settling for an approximate one.
 const TIMEOUT: Duration = Duration::from_secs(1);

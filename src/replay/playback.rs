@@ -8,7 +8,7 @@ use super::step::ReplayStep;
 use crate::harness::faults::UntriggeredFaults;
 use crate::shell::Explanation;
 use crate::shell::tool::LineOutcome;
-use crate::tools::catalog::passwords::TranscriptMask;
+use crate::tools::catalog::transcript_mask::TranscriptMask;
 use crate::tools::key_mgmt_util::output::varying::reports;
 use kmu_hsm::key::Key;
 use kmu_hsm::settings::InitialUser;

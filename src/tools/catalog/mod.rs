@@ -3,6 +3,7 @@
 pub(crate) mod command_finder;
 pub mod command_names;
 pub mod passwords;
+pub mod transcript_mask;
 
 use super::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 

@@ -4,9 +4,8 @@
 
 use std::sync::LazyLock;
 
-use crate::recording::prompt;
 use crate::shell::completion::suggest::nearest;
-use crate::shell::input::secrets::{MASK, Secrecy, echoed};
+use crate::shell::input::secrets::{MASK, Secrecy};
 use crate::shell::input::words::Word;
 use crate::tools::{cloudhsm_mgmt_util as mgmt_util, key_mgmt_util};
 use kmu_cluster_setup::typography::is_invisible;
@@ -31,55 +30,11 @@ static NAMES: LazyLock<Vec<&str>> = LazyLock::new(|| {
 });
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Source {
+pub(super) enum Source {
     Typed,
     /// A tool's output, where a name counts only if arguments follow. Otherwise, a line such as
     /// `loginHSM failed` would be masked.
     Printed,
-}
-
-/// Masks the lines of a transcript, in order, for a report.
-#[derive(Default)]
-pub struct TranscriptMask {
-    /// The masked words of the last command that its output might repeat, as in `Creating User …`.
-    hidden: Vec<Word>,
-}
-
-impl TranscriptMask {
-    /// Returns the transcript's next `line` with its passwords masked.
-    pub fn apply(&mut self, line: &str) -> String {
-        if let Some(typed) = prompt::after_key_mgmt_util(line) {
-            let shown = echoed(
-                typed,
-                key_mgmt_util::commands::nearest_name,
-                key_mgmt_util::secrets::secrecy,
-            );
-            return self.replace_command(line, typed, &shown);
-        }
-        if let Some(typed) = prompt::after_mgmt_util(line) {
-            let shown =
-                echoed(typed, mgmt_util::commands::nearest_name, mgmt_util::secrets::secrecy);
-            return self.replace_command(line, typed, &shown);
-        }
-
-        // Comments and `$` commands come from the user. Any other line is a tool's output.
-        let source = if line.starts_with(['#', '$']) { Source::Typed } else { Source::Printed };
-        let mut shown = masked(line, source);
-        for word in &self.hidden {
-            shown = shown.replace(word.as_str(), MASK);
-        }
-        shown
-    }
-
-    /// Replaces the command `typed` in `line` with its masked form, `shown`, and remembers the
-    /// words to hide in its output.
-    fn replace_command(&mut self, line: &str, typed: &str, shown: &str) -> String {
-        let hidden = typed.split(' ').filter(|word| is_joined(word) && !shown.contains(word));
-        self.hidden = hidden.map(|word| Word::new(word.to_owned())).collect();
-
-        let start = line.rfind(typed).unwrap_or_default();
-        [&line[..start], shown, &line[start + typed.len()..]].concat()
-    }
 }
 
 /// Masks whatever may be a password in a comment, as in a commented-out login.
@@ -155,7 +110,7 @@ pub fn is_joined(word: &str) -> bool {
     word.contains(|c: char| (c != ' ' && c.is_whitespace()) || is_invisible(c))
 }
 
-fn masked(text: &str, source: Source) -> String {
+pub(super) fn masked(text: &str, source: Source) -> String {
     let is_padding = |c: char| c.is_whitespace() || ".,:;)`'\"".contains(c);
     match secret_start(text, source) {
         Some(start) if !text[start..].chars().all(is_padding) => {
