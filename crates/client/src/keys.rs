@@ -11,9 +11,13 @@ use crate::error::Error;
 
 const DER_OCTET_STRING: u8 = 0x04;
 const DER_OBJECT_IDENTIFIER: u8 = 0x06;
+const DER_SEQUENCE: u8 = 0x30;
 
 /// Precedes a DER length of 128 to 255.
 const DER_LONG_LENGTH: u8 = 0x81;
+
+/// The number of bytes before the point in an Ed25519 SubjectPublicKeyInfo.
+const ED25519_HEADER_LENGTH: usize = 12;
 
 /// The curve's DER-encoded OID, as in `CKA_EC_PARAMS`.
 #[must_use]
@@ -39,6 +43,17 @@ pub fn ec_point(key: &Key) -> Vec<u8> {
         return public_key.map(|key| key.der).unwrap_or_default();
     }
     octet_string(&key.modulus)
+}
+
+/// Removes the header that [`ec_point`] adds, without checking it.
+#[must_use]
+pub fn bare_point(encoded: Vec<u8>) -> Vec<u8> {
+    let header_length = match encoded[..] {
+        [DER_SEQUENCE, ..] => ED25519_HEADER_LENGTH,
+        [_, DER_LONG_LENGTH, ..] => 3,
+        _ => 2,
+    };
+    encoded.into_iter().skip(header_length).collect()
 }
 
 /// Wraps an EC point in a DER OCTET STRING. Points are never longer than 255 bytes.

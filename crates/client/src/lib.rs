@@ -33,7 +33,9 @@ pub use config::{
 pub use error::{Error, explain, fips_mode_hint};
 pub use escape::{escape_controls, needs_escaping};
 pub use export::is_withheld;
-pub use keys::{curve_of, curve_oid, ec_point, octet_string, raw_point, strip_leading_zeros};
+pub use keys::{
+    bare_point, curve_of, curve_oid, ec_point, octet_string, raw_point, strip_leading_zeros,
+};
 pub use log::Logger;
 pub use open_clusters::reset_faults;
 pub use process::{PerProcess, call, lock, read_lock, write_lock};

@@ -241,24 +241,6 @@ pub fn is_point_of(key: &Key, encoded: &[u8]) -> bool {
     encoded == ec_point(key) || encoded == octet_string(&key.modulus)
 }
 
-const SEQUENCE_TAG: u8 = 0x30;
-
-/// The number of bytes before the point in an Ed25519 SubjectPublicKeyInfo.
-const ED25519_HEADER_LENGTH: usize = 12;
-
-/// In DER, this byte precedes a length of 128 to 255.
-const LONG_LENGTH: u8 = 0x81;
-
-/// Removes the header that `ec_point` adds, without checking it.
-pub fn bare_point(encoded: Vec<u8>) -> Vec<u8> {
-    let header_length = match encoded[..] {
-        [SEQUENCE_TAG, ..] => ED25519_HEADER_LENGTH,
-        [_, LONG_LENGTH, ..] => 3,
-        _ => 2,
-    };
-    encoded.into_iter().skip(header_length).collect()
-}
-
 /// The length of a key in bytes. The ML-DSA private key sizes are from FIPS 204, table 2.
 fn length(key: &Key) -> u32 {
     let Some(ml_dsa_set) = key.parameter_set() else { return key.value_length };
