@@ -24,7 +24,7 @@ pub struct CurrentLine {
     /// Whether the command asked a question, but no answer could be read.
     pub lacks_answer: bool,
     /// The line with the carriage returns that may have hidden a flag, if it had any.
-    pub(crate) with_returns: Option<Word>,
+    pub(crate) text_with_crs: Option<Word>,
     /// Why `--strict` rejects the command, if one of its flags has become a value.
     pub(crate) strict_rejection: Option<String>,
     /// The key that the command wrapped.

@@ -370,7 +370,7 @@ impl Shell {
         // Only golden tests and recordings have a recorder. They are exempt, so that existing files
         // keep passing.
         if self.options.strict && self.console.recorder().is_none() {
-            self.console.line.strict_rejection = self.lost_flag(words, quoting);
+            self.console.line.strict_rejection = self.find_strict_rejection(words, quoting);
         }
         if self.console.line.strict_rejection.is_none()
             && let Some(remark) = input::typography::remark(words, || self.tool.secrecy(words))
@@ -414,8 +414,8 @@ impl Shell {
 
     /// Asks the tool whether a flag has become a value. A carriage return can hide a flag like any
     /// other invisible character, although `words` no longer contain it.
-    fn lost_flag(&self, words: &[Word], quoting: &Quoting) -> Option<String> {
-        let Some(line) = &self.console.line.with_returns else {
+    fn find_strict_rejection(&self, words: &[Word], quoting: &Quoting) -> Option<String> {
+        let Some(line) = &self.console.line.text_with_crs else {
             return self.tool.lost_flag(words, &quoting.quoted_words);
         };
 

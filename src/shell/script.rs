@@ -64,7 +64,7 @@ impl Shell {
         input: &mut BufReader<Utf8<File>>,
         file: &Path,
     ) -> io::Result<Line> {
-        let LineRead { line, has_lone_return, with_returns } = match line::read(input) {
+        let LineRead { line, has_lone_return, text_with_crs } = match line::read(input) {
             Ok(received) => received,
             Err(error) => {
                 self.note_unreadable_script(file);
@@ -79,7 +79,7 @@ impl Shell {
         if has_lone_return {
             self.console.warn(line::LONE_RETURN);
         }
-        self.console.line.with_returns = with_returns;
+        self.console.line.text_with_crs = text_with_crs;
         Ok(line)
     }
 

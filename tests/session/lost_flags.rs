@@ -174,7 +174,7 @@ fn every_way_to_run_a_command_strictly_creates_no_key() {
 }
 
 #[test]
-fn carriage_return_hides_a_flag_only_if_no_space_separates_it_from_the_value() {
+fn flag_joined_to_a_value_by_a_carriage_return_is_rejected() {
     let scratch = Scratch::new();
     for (rest, is_lost) in [
         ("-id é\r-nex", true),

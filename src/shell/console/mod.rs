@@ -308,12 +308,12 @@ impl ShellConsole {
         clean: impl FnOnce(Word) -> Word,
         mask: impl FnOnce(&str) -> String,
     ) -> io::Result<Line> {
-        let LineRead { line, has_lone_return, with_returns } = match &mut self.source {
+        let LineRead { line, has_lone_return, text_with_crs } = match &mut self.source {
             // A terminal session has no piped input.
             LineSource::Terminal(_) => return Ok(Line::End),
             LineSource::Typed(input) => {
                 let line = input.read_line(&self.interrupts)?;
-                LineRead { line, has_lone_return: false, with_returns: None }
+                LineRead { line, has_lone_return: false, text_with_crs: None }
             }
             LineSource::Piped(input) => line::read(input)?,
         };
@@ -322,7 +322,7 @@ impl ShellConsole {
             line => line,
         };
         self.lines_read += 1;
-        self.line.with_returns = with_returns;
+        self.line.text_with_crs = text_with_crs;
 
         self.echo(&line, mask);
         if has_lone_return {

@@ -41,7 +41,7 @@ pub struct LineRead {
     pub has_lone_return: bool,
     /// If a dropped carriage return was all that separated a word from a dash, as in `a\r-nex`, the
     /// line with those carriage returns restored.
-    pub with_returns: Option<Word>,
+    pub text_with_crs: Option<Word>,
 }
 
 /// Reads up to the next newline or the end of the input, dropping all carriage returns as the
@@ -68,8 +68,8 @@ pub fn read(input: &mut impl BufRead) -> io::Result<LineRead> {
         input.consume(length);
     }
 
-    let with_returns = line.with_returns();
-    Ok(LineRead { has_lone_return: line.has_lone_return, with_returns, line: line.finish() })
+    let text_with_crs = line.text_with_crs();
+    Ok(LineRead { has_lone_return: line.has_lone_return, text_with_crs, line: line.finish() })
 }
 
 /// Whether `input` has more than empty lines and comments.
@@ -142,7 +142,7 @@ impl PartialLine {
         }
     }
 
-    fn with_returns(&self) -> Option<Word> {
+    fn text_with_crs(&self) -> Option<Word> {
         if self.joined_dashes.is_empty() {
             return None;
         }
