@@ -412,8 +412,8 @@ impl Shell {
         Ok(outcome)
     }
 
-    /// Asks the tool whether a flag has become a value. A carriage return can hide a flag like any
-    /// other invisible character, although `words` no longer contain it.
+    /// Asks the tool whether a flag has become a value. Checks the line as it was received, because
+    /// dropping the CR in `a\r-nex` joins the flag to the value.
     fn find_strict_rejection(&self, words: &[Word], quoting: &Quoting) -> Option<String> {
         let Some(line) = &self.console.line.text_with_crs else {
             return self.tool.lost_flag(words, &quoting.quoted_words);

@@ -39,8 +39,8 @@ pub struct LineRead {
     pub line: Line,
     /// Whether a carriage return was dropped from between two pieces of text.
     pub has_lone_return: bool,
-    /// If a dropped carriage return was all that separated a word from a dash, as in `a\r-nex`, the
-    /// line with those carriage returns restored.
+    /// The line with each CR restored that joined a dash to the previous word, as in `a\r-nex`.
+    /// `None` if there was no such CR.
     pub text_with_crs: Option<Word>,
 }
 

@@ -6,15 +6,15 @@ use regex::Regex;
 
 use super::language::{Command, Declaration};
 
-/// Matches control and zero-width characters, and whitespace other than a space. That is more than
-/// the shell warns about without `--strict`.
+/// Matches control and zero-width characters, and whitespace other than a space. The warnings
+/// without `--strict` cover fewer characters.
 static INVISIBLE: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r"[\p{Control}\p{White_Space}\p{Default_Ignorable_Code_Point}--\x20]").ok()
 });
 
 /// Returns an error message if the `value` of `flag` is one of the command's flags, either alone or
-/// set off by a tab or an invisible character. The message quotes nothing else from the value, which
-/// may be a password.
+/// set off by a tab or an invisible character. The message quotes nothing else from the value,
+/// which may be a password.
 pub fn explain(command: &Command, flag: &Declaration, value: &str) -> Option<String> {
     let name = flag.name;
     if command.is_flag(value) {

@@ -221,7 +221,7 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn lost_flag(&self, words: &[Word], quoted: &[usize]) -> Option<String> {
-        // A password may look like a flag, and a login that has lost one fails by itself.
+        // A password may look like a flag, and a login with a missing value fails anyway.
         if self.is_login(words) {
             return None;
         }

@@ -174,7 +174,8 @@ fn encode_attribute(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> V
         CKA_MODULUS_BITS => number(key.modulus_bits),
         CKA_PUBLIC_EXPONENT => key.public_exponent.clone(),
         CKA_EC_PARAMS => curve_of(key).map(curve_oid).unwrap_or_default(),
-        // CloudHSM's own form for Ed25519 applies to `CKK_EC`, but not to `CKK_EC_EDWARDS`.
+        // An Ed25519 point is an OCTET STRING for `CKK_EC_EDWARDS`, but a SubjectPublicKeyInfo for
+        // `CKK_EC`, as in CloudHSM.
         CKA_EC_POINT if kind.is_edwards() => octet_string(&key.modulus),
         CKA_EC_POINT => ec_point(key),
         vendor::PARAMETER_SET => {
