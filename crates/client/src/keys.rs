@@ -47,7 +47,7 @@ pub fn ec_point(key: &Key) -> Vec<u8> {
 
 /// Removes the header that [`ec_point`] adds, without checking it.
 #[must_use]
-pub fn bare_point(encoded: Vec<u8>) -> Vec<u8> {
+pub fn strip_point_header(encoded: Vec<u8>) -> Vec<u8> {
     let header_length = match encoded[..] {
         [DER_SEQUENCE, ..] => ED25519_HEADER_LENGTH,
         [_, DER_LONG_LENGTH, ..] => 3,

@@ -34,7 +34,7 @@ pub use error::{Error, explain, fips_mode_hint};
 pub use escape::{escape_controls, needs_escaping};
 pub use export::is_withheld;
 pub use keys::{
-    bare_point, curve_of, curve_oid, ec_point, octet_string, raw_point, strip_leading_zeros,
+    curve_of, curve_oid, ec_point, octet_string, raw_point, strip_leading_zeros, strip_point_header,
 };
 pub use log::Logger;
 pub use open_clusters::reset_faults;

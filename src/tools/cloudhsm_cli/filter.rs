@@ -10,7 +10,7 @@ use crate::shell::input::filters::pair;
 use crate::shell::presentation::Persona;
 use crate::tools::common::key_name::reference;
 use crate::tools::common::key_table::Storage;
-use kmu_client::{MIN_HSMS, bare_point};
+use kmu_client::{MIN_HSMS, strip_point_header};
 use kmu_cluster_setup::run::journal::Cause;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::fault::Operation;
@@ -174,7 +174,7 @@ fn add_condition(request: &mut FindKey, name: &str, value: &str) -> bool {
         }
         "ec-point" => {
             // An EC key keeps its point in `modulus`.
-            request.modulus = hexadecimal_bytes(value).map(bare_point);
+            request.modulus = hexadecimal_bytes(value).map(strip_point_header);
             false
         }
         _ => false,

@@ -12,6 +12,7 @@ use crate::shell::quoting::quoted;
 use crate::shell::{Hint, Presentation, keys};
 use crate::tools::common::environment_login::user_name;
 use crate::tools::common::tool_kind::ToolKind;
+use commands::{COMMON_COMMANDS, cli_equivalents};
 use kmu_cluster_setup::{Options, PROFILES, environment};
 use kmu_hsm::Session;
 use kmu_hsm::user::UserType;
@@ -45,8 +46,7 @@ impl CommandFinder {
         let words: Vec<_> = line.iter().map(|name| name.as_str()).collect();
         let words = words.strip_prefix(&["help"]).unwrap_or(&words);
         let (&name, arguments) = words.split_first()?;
-        let is_known =
-            commands::COMMON_COMMANDS.contains(&name) || self.tool.command_in(words).is_some();
+        let is_known = COMMON_COMMANDS.contains(&name) || self.tool.command_in(words).is_some();
         if is_known || name.len() < MIN_PREFIX_LENGTH {
             return None;
         }
@@ -109,7 +109,7 @@ impl CommandFinder {
             _ => format!("{} are {} commands", enumerate(commands, "and"), tool.name()),
         };
         if self.tool == ToolKind::CloudhsmCli {
-            let equivalents = commands::cli_equivalents(commands);
+            let equivalents = cli_equivalents(commands);
             if !equivalents.is_empty() {
                 text += &format!(" (here, see {})", enumerate(&equivalents, "or"));
             }
