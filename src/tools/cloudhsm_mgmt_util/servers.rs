@@ -225,8 +225,8 @@ impl Servers {
         &mut self.list[self.selected.unwrap_or(0)].session
     }
 
-    /// Looks something up for a hint, on the first of the command's servers that has a result. No
-    /// fault is triggered.
+    /// Calls `read` on each of the command's servers, and returns the first successful result. No
+    /// fault is triggered, so a hint can use this without affecting the command.
     pub(super) fn look_up<T>(
         &mut self,
         read: impl Fn(&mut Admitted<'_>) -> Answer<T>,

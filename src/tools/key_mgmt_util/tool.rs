@@ -130,6 +130,7 @@ impl Tool for KeyMgmtUtil {
             return outcome;
         }
 
+        // The error about a lost flag replaces the warnings.
         if console.strict_rejection().is_none() {
             for warning in self.hints.warnings(words) {
                 console.advise(&warning);
