@@ -1,5 +1,6 @@
 //! Under `--strict`, a `key_mgmt_util` command doesn't run if a value is one of its own flags or
-//! `-h`, alone or set off by a tab or an invisible character.
+//! `-h`, alone or set off by a tab or an invisible character. A flag that takes a value doesn't
+//! count if it is only the end of a longer word.
 
 use std::fs::File;
 
@@ -117,6 +118,10 @@ fn command_runs_unless_an_unquoted_value_has_a_separate_flag() {
         let quote = *rng.pick(&["", "", "'", "\""]);
         let line = format!("genSymKey -t 31 -s 32 -l a -id {quote}{value}{quote}");
 
+        // Of these flags, only `-u` takes a value.
+        if parts.len() > 1 && parts.ends_with(&["-u"]) {
+            parts.pop();
+        }
         let is_lost = quote.is_empty() && parts.iter().any(|part| FLAGS.contains(part));
         let finished = scratch.run(&STRICT, &line);
         assert_eq!(finished.status(), i32::from(is_lost), "{line:?}");
@@ -184,6 +189,8 @@ fn flag_joined_to_a_value_by_a_carriage_return_is_rejected() {
         ("-id a-nex \r-sess", false),
         ("-id a\r-b-nex", false),
         ("-id 'a\r-nex'", false),
+        ("-id a\r-id -nex", false),
+        ("-id a\r-nex\r-id", true),
     ] {
         for before in ["", "# The second line.\n", "Command:  "] {
             let script = format!("{before}genSymKey -t 31 -s 32 -l a {rest}\n");
@@ -194,6 +201,29 @@ fn flag_joined_to_a_value_by_a_carriage_return_is_rejected() {
                 assert_eq!(finished.stdout().contains("Key Created"), !is_lost, "{script:?}");
                 assert_eq!(finished.stderr().contains(&hidden_in("-id")), is_lost, "{script:?}");
             }
+        }
+    }
+}
+
+#[test]
+fn flag_that_takes_a_value_may_be_the_end_of_a_longer_word() {
+    let scratch = Scratch::new();
+    for separator in ["\r", "\t", "\u{a0}", "\u{fe0f}"] {
+        for (rest, is_created) in [
+            ("-l pump_-key -id pump_-id -nex", true),
+            ("-l pump_-u", true),
+            // The flag's value is left over.
+            ("-l pump_-id 5", false),
+            ("-l pump_-id 5 -nex", false),
+            ("-l pump_-id_-5", false),
+            ("-l pump_-nex", false),
+            ("-l pump_-h", false),
+            ("-l pump -id -u", false),
+        ] {
+            let line = format!("genECCKeyPair -i 2 {}", rest.replace('_', separator));
+            let finished = scratch.run(&STRICT, format!("# Not the first line.\n{line}\n"));
+            assert_eq!(finished.status(), i32::from(!is_created), "{line:?}");
+            assert_eq!(finished.stdout().contains("key handle: 7"), is_created, "{line:?}");
         }
     }
 }

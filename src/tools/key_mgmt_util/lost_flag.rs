@@ -26,7 +26,14 @@ pub fn explain(command: &Command, flag: &Declaration, value: &str) -> Option<Str
         return None;
     }
 
-    let lost = INVISIBLE.as_ref()?.split(value).find(|part| command.is_flag(part))?;
+    let mut parts: Vec<_> = INVISIBLE.as_ref()?.split(value).collect();
+    // A final flag that takes a value is only a suffix, as in `$name-id` with a name from a CRLF
+    // file. If that flag really was lost, its value is left over, and the line fails to parse.
+    if command.flag(parts.last()?).is_some_and(|last| !last.declaration().is_switch()) {
+        parts.pop();
+    }
+
+    let lost = parts.into_iter().find(|part| command.is_flag(part))?;
     Some(format!(
         "a tab or an invisible character makes {lost} part of the value of {name}; separate \
          arguments with spaces only"
