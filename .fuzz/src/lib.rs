@@ -4,13 +4,12 @@
 
 use std::cell::RefCell;
 use std::ffi::OsStr;
-use std::io::Cursor;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Component, Path};
 use std::time::Duration;
 
 use kmu::recording::Recording;
-use kmu::shell::input::line::{Line, read};
+use kmu::shell::input::line::{Line, Reader};
 use kmu::shell::input::words::{self, Word};
 use kmu::shell::tool::{Console, NoAnswer};
 use kmu::tools::catalog::find_command;
@@ -68,9 +67,9 @@ fn log_in(store: Store, user_type: LoginType, name: &str, password: &str) -> Opt
 
 /// Splits the input into lines and words, and parses each line as a command.
 pub fn line(data: &[u8]) {
-    let mut input = Cursor::new(data);
+    let mut input = Reader::new(data);
     loop {
-        match read(&mut input).map(|read| read.line) {
+        match input.read().map(|read| read.line) {
             Ok(Line::Text(text)) => {
                 let Ok(words) = words::split(&text) else { continue };
                 let Some((name, rest)) = words.split_first() else { continue };

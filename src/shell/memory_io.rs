@@ -27,6 +27,8 @@ pub struct MemoryIo {
 #[derive(Default)]
 struct Buffers {
     input: Zeroizing<Vec<u8>>,
+    /// Whether the last read stopped before the end of its line.
+    is_mid_line: bool,
     output: Zeroizing<Vec<u8>>,
     passwords: Vec<Word>,
     overflowed: bool,
@@ -36,7 +38,9 @@ impl MemoryIo {
     /// Replaces any unread input with `lines`, and sets the answers to password prompts.
     pub fn feed(&self, lines: &str, passwords: Vec<Word>) {
         let mut buffers = self.buffers.borrow_mut();
-        buffers.input = Zeroizing::new(lines.as_bytes().to_vec());
+        // End a partly read line. Otherwise, the shell would skip the first new line as its rest.
+        let line_end = if buffers.is_mid_line { "\n" } else { "" };
+        buffers.input = Zeroizing::new([line_end, lines].concat().into_bytes());
         buffers.passwords = passwords;
     }
 
@@ -76,6 +80,7 @@ impl Read for MemoryIo {
         let length = line_length.min(target.len());
         target[..length].copy_from_slice(&buffers.input[..length]);
         buffers.input.drain(..length);
+        buffers.is_mid_line = length < line_length;
         Ok(length)
     }
 }

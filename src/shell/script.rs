@@ -19,7 +19,7 @@ impl Shell {
     pub fn run_script(&mut self, file: &Path) -> io::Result<Ended> {
         self.print_text(&self.tool.greeting());
         let mut input = match own::open(file) {
-            Ok(script) => BufReader::new(Utf8::new(script)),
+            Ok(script) => line::Reader::new(BufReader::new(Utf8::new(script))),
             Err(error) => return self.refuse_script(file, &error),
         };
 
@@ -40,7 +40,7 @@ impl Shell {
                 break;
             }
             if outcome == LineOutcome::Exit {
-                if self.options.strict && has_unread_command(&mut input, file) {
+                if self.options.strict && has_unread_command(input.get_mut(), file) {
                     self.console.warn(CONTINUES_AFTER_EXIT);
                 }
                 break;
@@ -61,10 +61,10 @@ impl Shell {
     /// Reads the next line of the script `file`, and reports an unusual encoding or line ending.
     fn read_script_line(
         &mut self,
-        input: &mut BufReader<Utf8<File>>,
+        input: &mut line::Reader<BufReader<Utf8<File>>>,
         file: &Path,
     ) -> io::Result<Line> {
-        let LineRead { line, has_lone_return, text_with_crs } = match line::read(input) {
+        let LineRead { line, has_lone_return, text_with_crs } = match input.read() {
             Ok(received) => received,
             Err(error) => {
                 self.note_unreadable_script(file);
@@ -72,7 +72,7 @@ impl Shell {
             }
         };
 
-        if input.get_ref().has_converted() {
+        if input.get_ref().get_ref().has_converted() {
             let presentation = self.options.presentation;
             journal::note_convenience(self.tool.name(), presentation, Difference::Encoding);
         }

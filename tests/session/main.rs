@@ -34,6 +34,7 @@ mod key_names;
 mod key_view;
 mod line_editor;
 mod login_limits;
+mod long_lines;
 mod lost_flags;
 mod masked_objects;
 mod messages;

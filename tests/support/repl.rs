@@ -72,8 +72,13 @@ impl Repl {
     /// Sends one command, which may span several lines, and returns the output up to the next
     /// prompt.
     pub fn send(&mut self, line: &str) -> String {
+        self.send_unterminated(&format!("{line}\n"))
+    }
+
+    /// Like [`Repl::send`], but doesn't add a newline.
+    pub fn send_unterminated(&mut self, text: &str) -> String {
         let input = self.input.as_mut().unwrap();
-        input.write_all(format!("{line}\n").as_bytes()).unwrap();
+        input.write_all(text.as_bytes()).unwrap();
         input.flush().unwrap();
         let begin = Instant::now();
         let reply = self.reply();

@@ -70,6 +70,25 @@ fn running_a_script_does_not_flush_to_disk_after_every_key() {
     assert!((1..10).contains(&syncs(&scratch.read("calls"))));
 }
 
+/// The rest of the line doesn't count as waiting input, because nothing may follow it.
+#[test]
+#[ignore = "needs strace"]
+fn new_keys_are_synced_to_disk_before_kmu_skips_the_rest_of_a_long_line() {
+    let scratch = Scratch::new();
+    let script = format!("{LOGIN}\ngenSymKey -l x -t 31 -s 32\n{}\n", "x".repeat(100_000));
+    let status = scratch
+        .traced(&STRACE, &["--state", "s"])
+        .stdin(std::fs::File::open(scratch.write("script", script)).unwrap())
+        .stdout(Stdio::null())
+        .status();
+    assert!(status.unwrap().success());
+
+    let calls = scratch.read("calls");
+    let (before_last_read, _) = calls.rsplit_once("/script>").unwrap();
+    let last_on_log = before_last_read.lines().rfind(|call| call.contains("cluster.sqlite-wal>"));
+    assert!(last_on_log.unwrap().contains("sync("), "{calls}");
+}
+
 #[test]
 #[ignore = "needs strace"]
 fn singlecmd_mode_flushes_changes_to_disk_before_exiting() {

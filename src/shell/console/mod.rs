@@ -43,7 +43,7 @@ pub enum LineSource {
     /// A terminal in a session that isn't interactive. Its lines are treated like piped ones.
     Typed(TypedInput),
     /// A pipe or a file.
-    Piped(WipingReader<Utf8<Box<dyn Read>>>),
+    Piped(line::Reader<WipingReader<Utf8<Box<dyn Read>>>>),
 }
 
 impl LineSource {
@@ -57,7 +57,7 @@ impl LineSource {
 
     /// Reads lines from a pipe or a file.
     pub fn piped(text: impl Read + 'static) -> Self {
-        Self::Piped(WipingReader::new(Utf8::new(Box::new(text))))
+        Self::Piped(line::Reader::new(WipingReader::new(Utf8::new(Box::new(text)))))
     }
 }
 
@@ -213,7 +213,7 @@ impl ShellConsole {
 
         // Note in the journal that the real tool might not accept this input's encoding.
         if let LineSource::Piped(input) = &self.source
-            && input.source().has_converted()
+            && input.get_ref().source().has_converted()
         {
             note_convenience(tool.name(), presentation, Difference::Encoding);
         }
@@ -249,7 +249,11 @@ impl ShellConsole {
     pub fn has_waiting_input(&self) -> bool {
         match &self.source {
             LineSource::Terminal(_) | LineSource::Typed(_) => false,
-            LineSource::Piped(input) => input.has_waiting_line() || standard_input::is_ready(),
+            // What has arrived may be only the rest of the rejected line.
+            LineSource::Piped(input) if input.is_in_rejected_line() => false,
+            LineSource::Piped(input) => {
+                input.get_ref().has_waiting_line() || standard_input::is_ready()
+            }
         }
     }
 
@@ -258,7 +262,7 @@ impl ShellConsole {
     pub fn has_unread_command(&mut self) -> bool {
         let LineSource::Piped(input) = &mut self.source else { return false };
         self.presentation.input == Input::Script
-            && line::has_command(WipingReader::new(ArrivedInput(input)))
+            && line::has_command(WipingReader::new(ArrivedInput(input.get_mut())))
     }
 
     /// Returns and clears the first write error, if any.
@@ -315,7 +319,7 @@ impl ShellConsole {
                 let line = input.read_line(&self.interrupts)?;
                 LineRead { line, has_lone_return: false, text_with_crs: None }
             }
-            LineSource::Piped(input) => line::read(input)?,
+            LineSource::Piped(input) => input.read()?,
         };
         let line = match line {
             Line::Text(text) => Line::Text(clean(text)),

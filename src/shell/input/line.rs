@@ -8,7 +8,7 @@ use super::words::{Word, is_comment};
 /// names need more.
 pub const MAX_LINE_LENGTH: usize = 64 * 1024;
 
-/// The warning about a line that [`read`] has joined.
+/// The warning about a line that [`Reader::read`] has joined.
 pub const LONE_RETURN: &str = "a carriage return (CR) in the middle of this line was dropped, so \
     the text after it isn't a line of its own; end each line with LF or CRLF";
 
@@ -44,32 +44,69 @@ pub struct LineRead {
     pub text_with_crs: Option<Word>,
 }
 
-/// Reads up to the next newline or the end of the input, dropping all carriage returns as the
-/// real tools do.
-pub fn read(input: &mut impl BufRead) -> io::Result<LineRead> {
-    let mut line = PartialLine::default();
-    loop {
-        let available = match input.fill_buf() {
-            Ok(available) => available,
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-            Err(error) => return Err(error),
-        };
-        if available.is_empty() {
-            break;
-        }
+/// Splits a pipe or a file into lines.
+///
+/// A line that is too long is rejected as soon as it passes the limit, because it may never end.
+/// The next read skips the rest of it.
+pub struct Reader<R> {
+    input: R,
+    is_in_rejected_line: bool,
+}
 
-        if let Some(newline) = available.iter().position(|byte| *byte == b'\n') {
-            line.append(&available[..newline]);
-            input.consume(newline + 1);
-            break;
-        }
-        let length = available.len();
-        line.append(available);
-        input.consume(length);
+impl<R: BufRead> Reader<R> {
+    pub fn new(input: R) -> Self {
+        Self { input, is_in_rejected_line: false }
     }
 
-    let text_with_crs = line.text_with_crs();
-    Ok(LineRead { has_lone_return: line.has_lone_return, text_with_crs, line: line.finish() })
+    /// Reads up to the next newline or the end of the input, dropping all carriage returns as the
+    /// real tools do.
+    pub fn read(&mut self) -> io::Result<LineRead> {
+        if self.is_in_rejected_line {
+            self.input.skip_until(b'\n')?;
+            self.is_in_rejected_line = false;
+        }
+
+        let mut line = PartialLine::default();
+        loop {
+            let available = match self.input.fill_buf() {
+                Ok(available) => available,
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+                Err(error) => return Err(error),
+            };
+            if available.is_empty() {
+                break;
+            }
+
+            if let Some(newline) = available.iter().position(|byte| *byte == b'\n') {
+                line.append(&available[..newline]);
+                self.input.consume(newline + 1);
+                break;
+            }
+            let length = available.len();
+            line.append(available);
+            self.input.consume(length);
+            if line.is_too_long {
+                self.is_in_rejected_line = true;
+                break;
+            }
+        }
+
+        let text_with_crs = line.text_with_crs();
+        Ok(LineRead { has_lone_return: line.has_lone_return, text_with_crs, line: line.finish() })
+    }
+
+    /// Whether the next input is the rest of a line that was too long.
+    pub(crate) fn is_in_rejected_line(&self) -> bool {
+        self.is_in_rejected_line
+    }
+
+    pub(crate) fn get_ref(&self) -> &R {
+        &self.input
+    }
+
+    pub(crate) fn get_mut(&mut self) -> &mut R {
+        &mut self.input
+    }
 }
 
 /// Whether `input` has more than empty lines and comments.
@@ -77,8 +114,8 @@ pub(crate) fn has_command(input: impl BufRead) -> bool {
     /// Ends the search in an endless stream of comments.
     const MAX_SEARCHED_BYTES: u64 = 1 << 20;
 
-    let mut input = input.take(MAX_SEARCHED_BYTES);
-    while let Ok(LineRead { line, .. }) = read(&mut input) {
+    let mut reader = Reader::new(input.take(MAX_SEARCHED_BYTES));
+    while let Ok(LineRead { line, .. }) = reader.read() {
         match line {
             Line::Text(text) if text.trim().is_empty() || is_comment(&text) => {}
             Line::Text(_) | Line::Unreadable(_) => return true,
@@ -132,7 +169,7 @@ impl PartialLine {
             self.has_lone_return |= follows_return;
             if self.bytes.len() == MAX_LINE_LENGTH {
                 self.is_too_long = true;
-                continue;
+                return;
             }
 
             if follows_return && byte == b'-' && !self.bytes.ends_with(b" ") {
@@ -170,8 +207,8 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn read(input: &mut impl BufRead) -> io::Result<Line> {
-        super::read(input).map(|read| read.line)
+    fn read(input: &mut Reader<impl BufRead>) -> io::Result<Line> {
+        input.read().map(|read| read.line)
     }
 
     fn text(line: Line) -> Result<String, Option<Unreadable>> {
@@ -184,7 +221,7 @@ mod tests {
 
     #[test]
     fn lines_end_at_newline_or_eof() {
-        let mut input: &[u8] = b"one\r\n\ntwo";
+        let mut input = Reader::new(&b"one\r\n\ntwo"[..]);
         assert_eq!(text(read(&mut input).unwrap()), Ok("one".into()));
         assert_eq!(text(read(&mut input).unwrap()), Ok(String::new()));
         assert_eq!(text(read(&mut input).unwrap()), Ok("two".into()));
@@ -196,8 +233,8 @@ mod tests {
         for (line, expected) in
             [("a\rb\n", true), ("a\r\rb", true), ("\ra\r\r\n", false), ("a\r", false)]
         {
-            let mut input = io::BufReader::with_capacity(1, line.as_bytes());
-            assert_eq!(super::read(&mut input).unwrap().has_lone_return, expected, "{line:?}");
+            let mut input = Reader::new(io::BufReader::with_capacity(1, line.as_bytes()));
+            assert_eq!(input.read().unwrap().has_lone_return, expected, "{line:?}");
         }
     }
 
@@ -209,7 +246,8 @@ mod tests {
             (b"\xff\nnext", Unreadable::NotUtf8),
             (&long, Unreadable::TooLong),
         ];
-        for (mut input, reason) in cases {
+        for (bytes, reason) in cases {
+            let mut input = Reader::new(bytes);
             assert_eq!(text(read(&mut input).unwrap()), Err(Some(reason)));
             assert_eq!(text(read(&mut input).unwrap()), Ok("next".into()));
         }
@@ -219,11 +257,21 @@ mod tests {
     fn line_of_maximum_length_is_accepted_and_longer_is_rejected() {
         let longest = "x".repeat(65_536);
         for line in [longest.clone(), longest.clone() + "\r\n"] {
-            assert_eq!(text(read(&mut line.as_bytes()).unwrap()), Ok(longest.clone()));
+            let mut input = Reader::new(line.as_bytes());
+            assert_eq!(text(read(&mut input).unwrap()), Ok(longest.clone()));
         }
         assert_eq!(text(from_bytes(longest.clone().into_bytes())), Ok(longest.clone()));
         let longer = text(from_bytes((longest + "x").into_bytes()));
         assert_eq!(longer, Err(Some(Unreadable::TooLong)));
+    }
+
+    #[test]
+    fn long_line_is_rejected_without_reading_past_the_limit() {
+        let bytes = vec![b'x'; 2 * MAX_LINE_LENGTH];
+        let mut unread = bytes.as_slice();
+        let line = read(&mut Reader::new(io::BufReader::with_capacity(1, &mut unread))).unwrap();
+        assert_eq!(text(line), Err(Some(Unreadable::TooLong)));
+        assert_eq!(bytes.len() - unread.len(), MAX_LINE_LENGTH + 1);
     }
 
     /// A reader that fails once.
@@ -237,7 +285,7 @@ mod tests {
 
     #[test]
     fn reading_a_line_is_retried_only_if_it_was_interrupted() {
-        let read = |kind| read(&mut io::BufReader::new(Failing(Some(kind))));
+        let read = |kind| read(&mut Reader::new(io::BufReader::new(Failing(Some(kind)))));
         assert_eq!(text(read(io::ErrorKind::Interrupted).unwrap()), Ok("x".into()));
         assert_eq!(
             read(io::ErrorKind::BrokenPipe).err().unwrap().kind(),
@@ -247,8 +295,33 @@ mod tests {
 
     proptest! {
         #[test]
+        fn long_line_is_skipped_whole_with_any_read_size(
+            lengths in prop::collection::vec(
+                prop_oneof![
+                    1..3usize,
+                    MAX_LINE_LENGTH - 1..MAX_LINE_LENGTH + 3,
+                    MAX_LINE_LENGTH..2 * MAX_LINE_LENGTH,
+                ],
+                1..4,
+            ),
+            read_size in prop_oneof![16..10_000usize, MAX_LINE_LENGTH - 1..MAX_LINE_LENGTH + 4],
+            line_end in "\r?\n",
+        ) {
+            let lines: Vec<_> = lengths.iter().map(|length| "x".repeat(*length)).collect();
+            let script = lines.join(&line_end);
+            let mut input = Reader::new(io::BufReader::with_capacity(read_size, script.as_bytes()));
+
+            for line in lines {
+                let is_too_long = line.len() > MAX_LINE_LENGTH;
+                let expected = if is_too_long { Err(Some(Unreadable::TooLong)) } else { Ok(line) };
+                prop_assert!(text(read(&mut input).unwrap()) == expected);
+            }
+            prop_assert!(read(&mut input).unwrap() == Line::End);
+        }
+
+        #[test]
         fn any_input_is_split_into_the_right_number_of_lines(bytes: Vec<u8>) {
-            let mut input = bytes.as_slice();
+            let mut input = Reader::new(bytes.as_slice());
             let newlines = bytes.iter().filter(|byte| **byte == b'\n').count();
             let mut lines = 0;
             while text(read(&mut input).unwrap()) != Err(None) {
