@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
+use crate::files::MAX_FILE_LENGTH;
 use crate::harness::Diagnostic;
 use crate::harness::paths::{EscapingPath, check_path};
 use crate::harness::scratch_dir::{FileError, ScratchDir};
@@ -97,7 +98,9 @@ impl<'a> TestFiles<'a> {
         }
 
         let inputs = own::directory(self.script);
-        self.directory.copy_file(name, inputs, self.script).map_err(|error| match error {
+        // One byte over the limit makes a command fail just as the whole file would.
+        let copied = self.directory.copy_file(name, inputs, self.script, MAX_FILE_LENGTH + 1);
+        copied.map_err(|error| match error {
             FileError::MissingSource { name, cause } => Error::Missing { name, cause },
             FileError::EscapingLink(name) => Error::Link(name),
             other => Error::Other(other),

@@ -57,8 +57,15 @@ impl ScratchDir {
         Ok(Self { path, start_dir: start_dir.to_owned() })
     }
 
-    /// Copies the file `name` from the directory `inputs`, for a `script` or recording.
-    pub fn copy_file(&self, name: &str, inputs: &Path, script: &Path) -> Result<(), FileError> {
+    /// Copies up to `max_length` bytes of the file `name` from the directory `inputs`, for a
+    /// `script` or recording.
+    pub fn copy_file(
+        &self,
+        name: &str,
+        inputs: &Path,
+        script: &Path,
+        max_length: u64,
+    ) -> Result<(), FileError> {
         let io_error = |cause| FileError::Io { name: name.to_owned(), cause };
         let source = inputs
             .join(name)
@@ -70,7 +77,7 @@ impl ScratchDir {
         if !source.is_file() {
             return Err(FileError::NotRegular(name.to_owned()));
         }
-        self.write(name, File::open(source).map_err(io_error)?)
+        self.write(name, File::open(source).map_err(io_error)?.take(max_length))
     }
 
     pub fn write(&self, name: &str, mut content: impl Read) -> Result<(), FileError> {

@@ -44,7 +44,8 @@ fn copy(directory: &ScratchDir, name: &str, context: &ReplayContext<'_>) -> Resu
         return std::fs::create_dir_all(directory.path.join(name))
             .map_err(|cause| FileError::Io { name: name.to_owned(), cause });
     }
-    directory.copy_file(name, context.files, context.recording)
+    // A `$ openssl` line can read a file of any size.
+    directory.copy_file(name, context.files, context.recording, u64::MAX)
 }
 
 /// Runs a `$` line that inspects files or calls `openssl`, and returns its output and outcome.

@@ -4,7 +4,7 @@ use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 
 use super::{FIRST_LINE, ROOT, assert_rejected, bless, suite, test};
-use crate::support::{keys, user_entry};
+use crate::support::{Finished, keys, kmu, user_entry};
 
 #[test]
 fn missing_or_outside_file_is_rejected_even_if_a_failure_is_expected() {
@@ -177,6 +177,25 @@ fn oversized_script_or_golden_file_is_rejected() {
         fs::File::create(scratch.path(name)).unwrap().set_len(17 << 20).unwrap();
         assert_rejected(&scratch, 2, "it is longer than 16777216 bytes");
     }
+}
+
+#[test]
+fn oversized_input_fails_its_command_without_being_copied_whole() {
+    let too_long = "it is longer than 67108864 bytes";
+    let scratch = suite(format!(
+        "{ROOT}$ cmp largest largest\n# fails: {too_long}\n$ cmp huge huge\n\
+         sign -f huge -k 7 -m 17 -out signature\n"
+    ));
+    for (name, length) in [("tests/largest", 64 << 20), ("tests/huge", 1 << 30)] {
+        fs::File::create(scratch.path(name)).unwrap().set_len(length).unwrap();
+    }
+
+    // The limit is 100 or 200 MiB, depending on the shell's block size.
+    let output = scratch.shell(&format!("ulimit -f 204800; '{}' test --bless", kmu().display()));
+    let finished = Finished(output);
+    let printed = finished.stderr() + &finished.stdout();
+    assert_eq!(finished.status(), 1, "{printed}");
+    assert!(printed.contains("line 6: sign failed") && printed.contains(too_long), "{printed}");
 }
 
 #[test]
