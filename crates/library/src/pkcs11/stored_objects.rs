@@ -83,7 +83,7 @@ fn find_object(token: &Token, request: &Admitted<'_>, handle: Handle) -> Result<
 pub fn read(call: Call<'_>, handle: Handle) -> Result<StoredCertificate> {
     let certificate =
         call.on_cluster(Operation::Read, |request| find_object(call.token, request, handle))?;
-    if certificate.is_shared() && is_set(&certificate, CKA_PRIVATE) {
+    if !is_session_object(handle) && certificate.is_shared() && is_set(&certificate, CKA_PRIVATE) {
         FRONTEND.log.warn(
             &"this private object was stored by an earlier version of kmu, so every crypto user \
                  can read it: copy it with C_CopyObject and delete the original",

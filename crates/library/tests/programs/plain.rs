@@ -3,7 +3,7 @@
 
 use std::thread;
 
-use crate::child::run;
+use crate::child::{command_in, run};
 use crate::library::{self, CURVE, Library, Template, attributes, call};
 use cryptoki_sys::*;
 use kmu_cluster_setup::Options;
@@ -16,7 +16,8 @@ crate::child::programs![
     set_attributes_in_two_threads,
     access_private_data_as_two_users,
     store_ownerless_private_object,
-    find_object_as_another_user
+    find_object_as_another_user,
+    read_all_objects
 ];
 
 const YES: &[u8] = &[CK_TRUE];
@@ -231,6 +232,40 @@ fn private_object_from_an_older_version_is_visible_to_another_user() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(store_ownerless_private_object, home.path(), "standard"), "done");
     assert_eq!(run(find_object_as_another_user, home.path(), "standard"), "done");
+}
+
+#[test]
+fn only_a_private_object_from_an_older_version_gets_a_warning() {
+    let home = tempfile::tempdir().unwrap();
+    let warnings = || {
+        let output = command_in(read_all_objects, home.path(), "standard").output().unwrap();
+        let log = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{log}");
+        log.matches("stored by an earlier version").count()
+    };
+
+    assert_eq!(warnings(), 0);
+    assert_eq!(run(store_ownerless_private_object, home.path(), "standard"), "done");
+    assert_eq!(warnings(), 1);
+}
+
+/// Creates a private session object and a private token object, and then reads every object.
+fn read_all_objects() {
+    let (library, session) = Library::begin();
+    let class = CKO_DATA.to_ne_bytes();
+    for is_token in [NO, YES] {
+        let note = [(CKA_CLASS, &class[..]), (CKA_PRIVATE, YES), (CKA_TOKEN, is_token)];
+        library.create(session, &note).unwrap();
+    }
+
+    let mut objects = [0; 8];
+    let mut count = 0;
+    assert_eq!(call!(library, C_FindObjectsInit(session, std::ptr::null_mut(), 0)), CKR_OK);
+    assert_eq!(call!(library, C_FindObjects(session, objects.as_mut_ptr(), 8, &mut count)), CKR_OK);
+    assert!(count >= 2);
+    for &object in &objects[..count as usize] {
+        assert_eq!(read_label(library, session, object), CKR_OK);
+    }
 }
 
 /// Stores a data object with `CKA_PRIVATE` set but no owner, as earlier versions of kmu did. It
