@@ -40,3 +40,20 @@ fn inserted_masked_object_is_untrusted_if_the_original_key_is_no_longer_trusted(
     run(&scratch, "one", "insertMaskedObject -f object\ngetAttribute -o 7 -a 134 -out again");
     assert_eq!(scratch.read("again"), "OBJ_ATTR_TRUSTED\n0x00000000\n");
 }
+
+#[test]
+fn failed_export_of_a_non_extractable_key_suggests_a_masked_object() {
+    let scratch = Scratch::new();
+    run(&scratch, "one", "genSymKey -t 31 -s 32 -l secret -nex\ngenECCKeyPair -i 2 -l pair -nex");
+    let hint = "kmu: line 1: this key isn't extractable, but its owner can back it up with \
+                extractMaskedObject\n";
+    for line in [
+        "wrapKey -k @secret -w 4 -m 4 -out backup",
+        "exSymKey -k @secret -w 4 -out backup",
+        "exportPrivateKey -k @pair -w 4 -out backup",
+    ] {
+        let finished = scratch.run(&["--state", "one", "--login"], line);
+        assert!(finished.stdout().contains("returned: 0xba"), "{line}");
+        assert_eq!(finished.stderr(), hint, "{line}");
+    }
+}

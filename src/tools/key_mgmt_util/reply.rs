@@ -404,6 +404,10 @@ fn advice(code: ReturnCode) -> Option<Hint> {
             "getAttribute -o HANDLE -a 512 -out FILE",
         )
         .with_cause("the key lacks an attribute that this command requires"),
+        ReturnCode::NOT_EXTRACTABLE => {
+            "this key isn't extractable, but its owner can back it up with extractMaskedObject"
+                .into()
+        }
         _ => return None,
     };
     Some(hint)
