@@ -1,6 +1,7 @@
 //! Checks that the documentation is accurate and complete.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
+mod backups;
 mod ci_example;
 mod cluster_file_reference;
 mod commands_page;

@@ -6,15 +6,15 @@ use crate::support::Scratch;
 use crate::support::pty::Pty;
 
 /// A fenced code block.
-struct Block<'a> {
+pub struct Block<'a> {
     /// The text after the opening fence.
     kind: &'a str,
     /// The block's 1-based line number in the document.
     line: usize,
-    text: String,
+    pub text: String,
 }
 
-fn blocks(document: &str) -> Vec<Block<'_>> {
+pub fn blocks(document: &str) -> Vec<Block<'_>> {
     let mut blocks = Vec::new();
     let mut open: Option<Block> = None;
     for (number, line) in (1..).zip(document.lines()) {
