@@ -1,5 +1,7 @@
 //! Tests the manual's commands for backing up and restoring a cluster.
 
+use rusqlite::Connection;
+
 use crate::documents::read;
 use crate::reader::{Reader, blocks};
 use crate::support::repl::{Repl, code};
@@ -31,11 +33,24 @@ fn backup_is_restored_after_a_session_was_killed() {
     assert_eq!(saved_keys.matches("saved").count(), 2, "{saved_keys}");
     reader.run(&back_up.text, PAGE);
 
-    run_and_kill(&["deleteKey -k private@saved", "genSymKey -t 31 -s 32 -l later"]);
-    reader.run(&restore.text, PAGE);
-    assert_eq!(reader.run(list_keys, PAGE), saved_keys);
+    let assert_restores = || {
+        reader.run(&restore.text, PAGE);
+        assert_eq!(reader.run(list_keys, PAGE), saved_keys);
 
-    let database = rusqlite::Connection::open(reader.scratch.path(STATE).join("cluster.sqlite"));
-    let check = database.unwrap().query_row("PRAGMA integrity_check", [], |row| row.get(0));
-    assert_eq!(check, Ok(String::from("ok")));
+        let database = Connection::open(reader.scratch.path(STATE).join("cluster.sqlite")).unwrap();
+        let check = database.query_row("PRAGMA integrity_check", [], |row| row.get(0));
+        assert_eq!(check, Ok(String::from("ok")));
+    };
+    // The directories that earlier restores moved aside must not get in the way.
+    for _ in 0..3 {
+        run_and_kill(&["deleteKey -k private@saved", "genSymKey -t 31 -s 32 -l later"]);
+        assert_restores();
+    }
+    std::fs::remove_dir_all(reader.scratch.path("home/.local")).unwrap();
+    assert_restores();
+
+    // Without a backup, the cluster stays where it is.
+    std::fs::remove_dir_all(reader.scratch.path("home/kmu-backup")).unwrap();
+    reader.run(&format!("set +e\n{}", restore.text), PAGE);
+    assert_eq!(reader.run(list_keys, PAGE), saved_keys);
 }
