@@ -26,6 +26,8 @@ impl Shell {
         let mut failed = false;
         for number in 1.. {
             StandardOutput::count_line()?;
+            // Answers come from standard input, which a `shell` line or the script may also read.
+            self.console.skip_rejected_line()?;
             self.console.begin_line(Some(number));
             let outcome = match self.read_script_line(&mut input, file)? {
                 Line::Text(text) => Some(self.run_script_line(text)?),

@@ -122,6 +122,24 @@ fn rejected_line_has_no_effect_and_the_next_line_keeps_its_number() {
     assert!(accepted > 0 && rejected > 0);
 }
 
+#[test]
+fn shell_line_does_not_receive_the_rest_of_a_rejected_answer() {
+    let scratch = Scratch::new();
+    scratch
+        .write("script", "genSymKey -t 31 -s 16 -l a -sess\nsetAttribute -o 6 -a 1\nshell cat\n");
+    let answer = format!("{}rest of the line\n", " ".repeat(2 * LIMIT));
+
+    let arguments = ["--ephemeral", "--login", "--allow-shell", "scriptfile", "script"];
+    let mut command = scratch.command(&arguments);
+    command
+        .env("PATH", "/usr/bin:/bin")
+        .stdin(File::open(scratch.write("answer", answer)).unwrap());
+    let finished = Finished(command.output().unwrap());
+
+    assert_eq!(finished.stderr(), "");
+    assert!(finished.succeeded().ends_with("\ncat\n"));
+}
+
 /// A replay feeds its shell one command at a time, and discards whatever the shell hasn't read.
 #[test]
 fn replay_runs_the_command_after_a_rejected_line() {

@@ -265,6 +265,13 @@ impl ShellConsole {
             && line::has_command(WipingReader::new(ArrivedInput(input.get_mut())))
     }
 
+    /// Skips the rest of a piped line that was too long, so that no other reader of standard input
+    /// gets it.
+    pub fn skip_rejected_line(&mut self) -> io::Result<()> {
+        let LineSource::Piped(input) = &mut self.source else { return Ok(()) };
+        input.skip_rejected_line()
+    }
+
     /// Returns and clears the first write error, if any.
     pub fn take_write_error(&mut self) -> io::Result<()> {
         match self.write_error.take() {

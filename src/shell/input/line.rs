@@ -61,10 +61,7 @@ impl<R: BufRead> Reader<R> {
     /// Reads up to the next newline or the end of the input, dropping all carriage returns as the
     /// real tools do.
     pub fn read(&mut self) -> io::Result<LineRead> {
-        if self.is_in_rejected_line {
-            self.input.skip_until(b'\n')?;
-            self.is_in_rejected_line = false;
-        }
+        self.skip_rejected_line()?;
 
         let mut line = PartialLine::default();
         loop {
@@ -93,6 +90,15 @@ impl<R: BufRead> Reader<R> {
 
         let text_with_crs = line.text_with_crs();
         Ok(LineRead { has_lone_return: line.has_lone_return, text_with_crs, line: line.finish() })
+    }
+
+    /// Skips the rest of the last line, if it was too long.
+    pub(crate) fn skip_rejected_line(&mut self) -> io::Result<()> {
+        if self.is_in_rejected_line {
+            self.input.skip_until(b'\n')?;
+            self.is_in_rejected_line = false;
+        }
+        Ok(())
     }
 
     /// Whether the next input is the rest of a line that was too long.
