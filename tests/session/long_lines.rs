@@ -2,7 +2,7 @@
 //! answers a question, and the next line keeps its number.
 
 use std::fs::File;
-use std::io::Write;
+use std::io::{ErrorKind, Write};
 use std::process::Stdio;
 
 use crate::support::repl::Repl;
@@ -13,17 +13,21 @@ const LIMIT: usize = 65_536;
 const TOO_LONG: &str = "the line is longer than 65536 bytes.";
 
 #[test]
-fn strict_mode_stops_at_an_endless_line() {
+fn strict_mode_stops_without_reading_the_rest_of_the_line() {
     let scratch = Scratch::new();
     for mode in [
         &[][..],
         &["cloudhsm_mgmt_util"],
         &["cloudhsm-cli", "interactive"],
-        &["scriptfile", "/dev/zero"],
+        &["scriptfile", "/dev/stdin"],
     ] {
-        let mut command = scratch.command(&[&["--ephemeral", "--strict"], mode].concat());
-        let finished = Finished(command.stdin(File::open("/dev/zero").unwrap()).output().unwrap());
+        let mut child =
+            scratch.spawn(&[&["--ephemeral", "--strict"], mode].concat(), Stdio::piped());
+        // This is far more than a pipe holds, so the write fails only if kmu exits early.
+        let written = child.stdin.take().unwrap().write_all(&vec![0; 100 * LIMIT]);
+        assert_eq!(written.map_err(|error| error.kind()), Err(ErrorKind::BrokenPipe), "{mode:?}");
 
+        let finished = Finished(child.wait_with_output().unwrap());
         let expected = format!("kmu: stopping because line 1 failed (--strict): {TOO_LONG}\n");
         assert_eq!((finished.status(), finished.stderr()), (1, expected), "{mode:?}");
     }
