@@ -38,7 +38,7 @@ impl MemoryIo {
     /// Replaces any unread input with `lines`, and sets the answers to password prompts.
     pub fn feed(&self, lines: &str, passwords: Vec<Word>) {
         let mut buffers = self.buffers.borrow_mut();
-        // End a partly read line. Otherwise, the shell would skip the first new line as its rest.
+        // The shell skips a rejected line up to its newline, so that newline must not be discarded.
         let line_end = if buffers.is_mid_line { "\n" } else { "" };
         buffers.input = Zeroizing::new([line_end, lines].concat().into_bytes());
         buffers.passwords = passwords;

@@ -26,7 +26,8 @@ impl Shell {
         let mut failed = false;
         for number in 1.. {
             StandardOutput::count_line()?;
-            // Answers come from standard input, which a `shell` line or the script may also read.
+            // A `shell` line, or a script that is read from /dev/stdin, must not get the rest of a
+            // rejected answer.
             self.console.skip_rejected_line()?;
             self.console.begin_line(Some(number));
             let outcome = match self.read_script_line(&mut input, file)? {

@@ -92,7 +92,7 @@ impl<R: BufRead> Reader<R> {
         Ok(LineRead { has_lone_return: line.has_lone_return, text_with_crs, line: line.finish() })
     }
 
-    /// Skips the rest of the last line, if it was too long.
+    /// Skips the rest of the previous line, if it was too long.
     pub(crate) fn skip_rejected_line(&mut self) -> io::Result<()> {
         if self.is_in_rejected_line {
             self.input.skip_until(b'\n')?;

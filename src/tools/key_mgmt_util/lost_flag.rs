@@ -27,8 +27,8 @@ pub fn explain(command: &Command, flag: &Declaration, value: &str) -> Option<Str
     }
 
     let mut parts: Vec<_> = INVISIBLE.as_ref()?.split(value).collect();
-    // A final flag that takes a value is only a suffix, as in `$name-id` with a name from a CRLF
-    // file. If that flag really was lost, its value is left over, and the line fails to parse.
+    // A flag that takes a value doesn't count at the end of a longer word, as in `$name-id` with a
+    // name from a CRLF file. If it really was lost, its value is left over and fails to parse.
     if command.flag(parts.last()?).is_some_and(|last| !last.declaration().is_switch()) {
         parts.pop();
     }
