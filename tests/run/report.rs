@@ -40,6 +40,8 @@ The program exited with 0.
 #[test]
 fn expect_passes_in_another_directory_and_notices_each_change_to_the_script() {
     let script = ROTATE.replace("$(mktemp -u)", "$(dirname \"$KMU_STATE\")/$$");
+    // The tool's hints would otherwise precede the diff on standard error.
+    let script = format!("exec 2> /dev/null\n{script}");
     let first = scratch_with(&script);
     on_script(&first, "run", &["--report", "expected"]).succeeded();
     let scratch = scratch_with(&script);
