@@ -322,11 +322,16 @@ impl Library {
     }
 
     pub fn count(self, session: CK_SESSION_HANDLE) -> CK_ULONG {
+        self.objects(session).len().try_into().unwrap()
+    }
+
+    /// Returns the handles of up to 100 objects that the session can see.
+    pub fn objects(self, session: CK_SESSION_HANDLE) -> Vec<CK_OBJECT_HANDLE> {
         assert_eq!(call!(self, C_FindObjectsInit(session, null_mut(), 0)), CKR_OK);
         let (mut found, mut count) = ([0; 100], 0);
         let out = found.as_mut_ptr();
         assert_eq!(call!(self, C_FindObjects(session, out, 100, &mut count)), CKR_OK);
         assert_eq!(call!(self, C_FindObjectsFinal(session)), CKR_OK);
-        count
+        found[..usize::try_from(count).unwrap()].to_vec()
     }
 }

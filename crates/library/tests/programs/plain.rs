@@ -258,12 +258,9 @@ fn read_all_objects() {
         library.create(session, &note).unwrap();
     }
 
-    let mut objects = [0; 8];
-    let mut count = 0;
-    assert_eq!(call!(library, C_FindObjectsInit(session, std::ptr::null_mut(), 0)), CKR_OK);
-    assert_eq!(call!(library, C_FindObjects(session, objects.as_mut_ptr(), 8, &mut count)), CKR_OK);
-    assert!(count >= 2);
-    for &object in &objects[..count as usize] {
+    let objects = library.objects(session);
+    assert!(objects.len() >= 2);
+    for object in objects {
         assert_eq!(read_label(library, session, object), CKR_OK);
     }
 }
