@@ -44,8 +44,8 @@ fn error_is_printed_before_the_line_ends() {
     assert_eq!(repl.finish(), "");
 }
 
-/// Pads `text` with spaces to about the limit, or to several buffers more. The text is at the start
-/// or the end, so either part of a rejected line would take effect if it were read.
+/// Pads `text` with spaces to a length near the limit or well over it. The text comes first or last,
+/// so that a test notices if either end of a rejected line takes effect.
 fn padded(text: &str, rng: &mut Rng) -> String {
     let excess = if rng.one_in(3) { rng.below(100_000) } else { rng.below(5) };
     let width = LIMIT - 2 + excess as usize;
@@ -53,7 +53,7 @@ fn padded(text: &str, rng: &mut Rng) -> String {
     if rng.one_in(2) { spaces + text } else { format!("{text}{spaces}") }
 }
 
-/// Runs kmu, and writes `input` to it in pieces of random sizes.
+/// Runs kmu, and writes `input` to it in pieces of a randomly chosen size.
 fn run_in_pieces(scratch: &Scratch, arguments: &[&str], input: &str, rng: &mut Rng) -> Finished {
     let mut child = scratch.spawn(arguments, Stdio::piped());
     let mut pipe = child.stdin.take().unwrap();

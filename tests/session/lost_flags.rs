@@ -209,6 +209,7 @@ fn flag_joined_to_a_value_by_a_carriage_return_is_rejected() {
 fn flag_that_takes_a_value_may_be_the_end_of_a_longer_word() {
     let scratch = Scratch::new();
     for separator in ["\r", "\t", "\u{a0}", "\u{fe0f}"] {
+        // `_` stands for the separator.
         for (rest, is_created) in [
             ("-l pump_-key -id pump_-id -nex", true),
             ("-l pump_-u", true),

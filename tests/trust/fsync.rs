@@ -70,7 +70,7 @@ fn running_a_script_does_not_flush_to_disk_after_every_key() {
     assert!((1..10).contains(&syncs(&scratch.read("calls"))));
 }
 
-/// The rest of the line doesn't count as waiting input, because nothing may follow it.
+/// The rest of the line doesn't count as waiting input, because kmu may block right after it.
 #[test]
 #[ignore = "needs strace"]
 fn new_keys_are_synced_to_disk_before_kmu_skips_the_rest_of_a_long_line() {

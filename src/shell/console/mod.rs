@@ -249,7 +249,7 @@ impl ShellConsole {
     pub fn has_waiting_input(&self) -> bool {
         match &self.source {
             LineSource::Terminal(_) | LineSource::Typed(_) => false,
-            // What has arrived may be only the rest of the rejected line.
+            // The next read may block once it has skipped the rest of this line.
             LineSource::Piped(input) if input.is_in_rejected_line() => false,
             LineSource::Piped(input) => {
                 input.get_ref().has_waiting_line() || standard_input::is_ready()
