@@ -69,10 +69,19 @@ pub enum Error {
 }
 
 impl Error {
-    /// Returns the error message, with a suggested command if there is one.
-    pub fn hint(&self) -> Hint {
+    /// Returns the error message for a failed `action`, with advice if there is any.
+    pub fn hint(&self, action: &ClusterAction) -> Hint {
+        let is_copy = matches!(action, ClusterAction::Copy { .. });
         let show = || format!("{} cluster show", suggestion::kmu());
         let (purpose, command) = match self {
+            // The destination may be the only good backup, so don't advise deleting it.
+            Self::Exists(_) if is_copy => {
+                return format!("{self}; choose another destination").into();
+            }
+            // Creating the source would "restore" an empty cluster.
+            Self::Missing(_) if is_copy => {
+                return format!("{self}; check the path or URL of the source").into();
+            }
             Self::Exists(location) => ("delete it", suggestion::reset_command(location)),
             Self::Missing(location) => {
                 ("create one", format!("{} cluster init", suggestion::kmu_at(location)))

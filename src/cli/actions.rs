@@ -150,7 +150,7 @@ pub fn cluster(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
         Err(administration::Error::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
             if cli.strict { Err(error) } else { Ok(Exit::Succeeded) }
         }
-        Err(error) => report(cli, Err(error.hint())),
+        Err(error) => report(cli, Err(error.hint(action))),
     }
 }
 

@@ -1,4 +1,4 @@
-//! `kmu cluster`: init, show, keys, unlock, reset, register-key.
+//! `kmu cluster`: init, show, keys, unlock, reset, copy, register-key.
 
 use std::collections::BTreeSet;
 
@@ -250,6 +250,24 @@ fn commands_that_need_an_existing_cluster_do_not_create_one() {
     assert!(
         expect_failure(&finished).starts_with("kmu: --ephemeral can't be used with kmu cluster")
     );
+}
+
+#[test]
+fn copy_does_not_advise_deleting_the_destination_or_creating_the_source() {
+    let scratch = Scratch::new();
+    with_keys(&scratch);
+    let copy = |from, to| scratch.run(&["cluster", "copy", from, to], "");
+    copy("s", "backup").succeeded();
+
+    assert_eq!(
+        expect_failure(&copy("s", "backup")),
+        "kmu: a cluster already exists in backup; choose another destination\n"
+    );
+    assert_eq!(
+        expect_failure(&copy("misspelled", "restored")),
+        "kmu: there is no cluster in misspelled; check the path or URL of the source\n"
+    );
+    assert!(!scratch.path("misspelled").exists() && !scratch.path("restored").exists());
 }
 
 #[test]
