@@ -17,7 +17,7 @@ use serde_json::Value;
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::warn;
 use crate::shell::presentation::Format;
-use crate::shell::{Hint, Presentation, ask_hidden, check_password, read_secret_line};
+use crate::shell::{Hint, Presentation, ask_hidden, check_password, read_password};
 use crate::tools::common::error_hints;
 use crate::tools::common::key_table::Layout;
 pub use action::ClusterAction;
@@ -328,18 +328,13 @@ fn ask_password(name: &str) -> io::Result<Word> {
         return ask_hidden(&format!("Password for {name}: "), Presentation::default());
     }
 
-    let line = read_secret_line()?;
-    if line.is_empty() {
-        return Err(io::Error::other("expected a password on standard input"));
-    }
-
-    let password = line.trim_end_matches(['\r', '\n']);
+    let password = read_password()?;
     if password.is_empty() {
         // Trying an empty password would count toward the account lockout.
         return Err(io::Error::other("the password is empty"));
     }
-    check_password("the password", password, Presentation::default());
-    Ok(Word::new(password.to_owned()))
+    check_password("the password", &password, Presentation::default());
+    Ok(password)
 }
 
 /// Asks for a confirmation at the terminal. Only the whole word `yes` confirms.

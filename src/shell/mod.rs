@@ -41,7 +41,7 @@ pub use output::hint::Hint;
 pub use output::messages::warn;
 pub use output::standard_output::StandardOutput;
 pub use presentation::Presentation;
-pub(crate) use standard_input::read_secret_line;
+pub(crate) use standard_input::read_password;
 pub use stdio::{
     argument_words, ask_hidden, check_password, is_interactive, print, run_standalone,
 };

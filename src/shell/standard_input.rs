@@ -9,6 +9,7 @@ use std::time::Duration;
 use kmu_cluster_setup::text::Utf8;
 use zeroize::{Zeroize, Zeroizing};
 
+use super::input::line::MAX_LINE_LENGTH;
 use super::input::words::Word;
 use crate::files::blocking::Blocking;
 use crate::files::readiness::is_readable;
@@ -29,13 +30,33 @@ pub fn unbuffered() -> Box<dyn Read> {
     }
 }
 
-/// Reads the first line of standard input, with its line ending, through buffers that are wiped.
-/// Any input after that line may be discarded.
-pub fn read_secret_line() -> io::Result<Word> {
-    // Reserve space, because a string that grows leaves copies behind.
-    let mut line = Word::new(String::with_capacity(BUFFER_LENGTH));
-    WipingReader::new(Utf8::new(unbuffered())).read_line(&mut line)?;
-    Ok(line)
+/// Reads a password from the first line of standard input, through buffers that are wiped. Any
+/// input after that line may be discarded.
+///
+/// # Errors
+/// If there is no input, or the line is too long or isn't valid UTF-8.
+pub fn read_password() -> io::Result<Word> {
+    // The line may never end, so read only enough to tell that it's too long.
+    let read_limit = MAX_LINE_LENGTH + 1;
+    // Reserve space, because a buffer that grows leaves copies behind.
+    let mut line = Zeroizing::new(Vec::with_capacity(read_limit));
+    let mut input = WipingReader::new(Utf8::new(unbuffered())).take(read_limit as u64);
+    if input.read_until(b'\n', &mut line)? == 0 {
+        return Err(io::Error::other("expected a password on standard input"));
+    }
+
+    while matches!(line.last(), Some(b'\r' | b'\n')) {
+        line.pop();
+    }
+    // Check the length first, because the limit may have split a character.
+    if line.len() > MAX_LINE_LENGTH {
+        let reason = format!("the password is longer than {MAX_LINE_LENGTH} bytes");
+        return Err(io::Error::other(reason));
+    }
+    match str::from_utf8(&line) {
+        Ok(password) => Ok(Word::new(password.to_owned())),
+        Err(_) => Err(io::Error::other("the password is not valid UTF-8")),
+    }
 }
 
 /// A buffered reader that zeroizes the bytes in its buffer as soon as they are consumed.

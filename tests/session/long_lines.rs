@@ -7,7 +7,7 @@ use std::process::Stdio;
 
 use crate::support::repl::Repl;
 use crate::support::rng::{Rng, repetitions};
-use crate::support::{Finished, Scratch};
+use crate::support::{Finished, Scratch, keys};
 
 const LIMIT: usize = 65_536;
 const TOO_LONG: &str = "the line is longer than 65536 bytes.";
@@ -156,5 +156,56 @@ fn replay_runs_the_command_after_a_rejected_line() {
 
         let diff = scratch.run(&["replay", "recording"], "").stdout();
         assert!(diff.contains(TOO_LONG) && diff.contains("No user has logged-in"), "{diff}");
+    }
+}
+
+const REGISTER_KEY: [&str; 4] = ["cluster", "register-key", "alice", "key.pem"];
+const PASSWORD_TOO_LONG: &str = "kmu: the password is longer than 65536 bytes\n";
+
+fn cluster_with_public_key_file() -> Scratch {
+    let scratch = Scratch::new();
+    scratch.run(&["cluster", "init"], "").succeeded();
+    scratch.write("key.pem", keys::file("rsa.pub"));
+    scratch
+}
+
+#[test]
+fn endless_password_is_rejected_without_counting_a_failed_login() {
+    let scratch = cluster_with_public_key_file();
+    let before = scratch.run(&["cluster", "show"], "").succeeded();
+
+    let mut child = scratch.spawn(&REGISTER_KEY, Stdio::piped());
+    let written = child.stdin.take().unwrap().write_all(&vec![0; 100 * LIMIT]);
+    assert_eq!(written.map_err(|error| error.kind()), Err(ErrorKind::BrokenPipe));
+
+    let finished = Finished(child.wait_with_output().unwrap());
+    assert_eq!((finished.status(), finished.stderr().as_str()), (1, PASSWORD_TOO_LONG));
+    assert_eq!(scratch.run(&["cluster", "show"], "").succeeded(), before);
+}
+
+/// The limit counts bytes of UTF-8, without the line ending or a byte-order mark.
+#[test]
+fn piped_password_has_the_same_limit_as_a_line() {
+    let scratch = cluster_with_public_key_file();
+    let mut rng = Rng::new(0);
+    for length in LIMIT - 1..LIMIT + 5 {
+        for _ in 0..repetitions(6) {
+            let last = *rng.pick(&["x", "\u{e9}", "\u{1f511}"]);
+            let line_end = *rng.pick(&["", "\n", "\r\n", "\r", "\nexample_pwd\n"]);
+            let text = ["x".repeat(length - last.len()).as_str(), last, line_end].concat();
+            let marked = format!("\u{feff}{text}");
+            let utf16 = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let encodings = [text.into_bytes(), marked.into_bytes(), utf16];
+
+            let input = File::open(scratch.write("password", rng.pick(&encodings))).unwrap();
+            let finished = Finished(scratch.command(&REGISTER_KEY).stdin(input).output().unwrap());
+            let errors = finished.stderr();
+            assert_eq!(finished.status(), 1, "{errors}");
+            if length > LIMIT {
+                assert_eq!(errors, PASSWORD_TOO_LONG, "{length} {last} {line_end:?}");
+            } else {
+                assert!(errors.contains("HSM Error"), "{length} {last} {line_end:?}: {errors}");
+            }
+        }
     }
 }
