@@ -1,6 +1,8 @@
 //! A masked object restores a key with its attributes, except `OBJ_ATTR_TRUSTED`. It works only on
 //! the original cluster or a clone.
 
+use serde_json::{Value, json};
+
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch};
 
@@ -24,6 +26,36 @@ fn masked_object_is_rejected_if_it_is_corrupt_or_from_another_cluster() {
     scratch.write("cut", &object[..object.len() / 2]);
     assert!(run(&scratch, "one", "insertMaskedObject -f cut").contains(refused));
     assert!(run(&scratch, "one", "findKey").contains("Total number of keys present 1\n"));
+}
+
+#[test]
+fn hint_names_the_cause_only_if_a_masked_object_cannot_be_decrypted() {
+    let scratch = Scratch::new();
+    run(&scratch, "one", "genSymKey -t 31 -s 16 -l x -id x\nextractMaskedObject -o 6 -out object");
+    let object = std::fs::read(scratch.path("object")).unwrap();
+    scratch.write("cut", &object[..object.len() - 1]);
+    scratch.write("zeros", [0; 40]);
+    let hint = "the file is damaged, or isn't a masked object from this cluster";
+
+    for (state, file) in [("two", "object"), ("one", "cut"), ("one", "zeros")] {
+        let line = format!("insertMaskedObject -f {file}");
+        let text = scratch.run(&["--state", state, "--login"], &line);
+        assert_eq!(text.stderr(), format!("kmu: line 1: {hint}\n"), "{file}");
+        assert!(!text.stdout().contains(hint), "{file}");
+
+        let json = scratch.run(&["--state", state, "--login", "--output", "json"], &line);
+        let record: Value = serde_json::from_str(json.stdout().lines().last().unwrap()).unwrap();
+        assert_eq!((&record["code"], &record["details"]), (&json!(0xbe), &json!([hint])), "{file}");
+    }
+
+    for (line, code) in [
+        ("insertMaskedObject -f object", "0xb4"),
+        ("unWrapKey -f zeros -w 6 -m 6 -noheader -kc 4 -kt 31 -l new", "0xbe"),
+    ] {
+        let finished = scratch.run(&["--state", "one", "--login"], line);
+        assert!(finished.stdout().contains(&format!("returned: {code}")), "{line}");
+        assert!(!finished.stderr().contains("masked"), "{line}");
+    }
 }
 
 #[test]

@@ -64,7 +64,13 @@ pub static EXTRACT: Command = Command {
 fn insert(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let masked = arguments.required(&FILE)?.content;
     let minimum_servers = arguments.get(&MINIMUM_SERVERS).unwrap_or(0);
-    let answer = context.begin().insert_masked_object(&masked, minimum_servers);
+    let mut answer = context.begin().insert_masked_object(&masked, minimum_servers);
+
+    // The code's own message blames "this key", although the command names none.
+    if answer.status.code == ReturnCode::UNWRAP_FAILED {
+        let cause = "the file is damaged, or isn't a masked object from this cluster";
+        answer.status.detail = Some(cause.to_owned());
+    }
     Ok(finish::key(context, arguments, KeyOrigin::InsertMasked, answer, Reply::KeyCreated))
 }
 
