@@ -2,10 +2,18 @@
 
 use super::choice::normalized;
 
+/// A word of more bytes than this gets no suggestion. It is far longer than any name, and computing
+/// its edit distances would be slow.
+const MAX_WORD_LENGTH: usize = 256;
+
 /// Returns the candidate with the smallest case-insensitive Damerau-Levenshtein distance from
 /// `word`, if that is at most a third of the word's length. Otherwise, returns the only candidate
 /// that starts with `word`, if `word` has at least three characters.
 pub fn nearest<'c>(word: &str, candidates: impl Iterator<Item = &'c str>) -> Option<&'c str> {
+    if word.len() > MAX_WORD_LENGTH {
+        return None;
+    }
+
     let lower = word.to_lowercase();
     let length = word.chars().count();
     let mut candidates: Vec<_> = candidates.collect();
@@ -25,7 +33,7 @@ pub fn nearest<'c>(word: &str, candidates: impl Iterator<Item = &'c str>) -> Opt
 
 /// Whether `word` is exactly one edit away from `name`.
 pub(crate) fn is_typo(word: &str, name: &str) -> bool {
-    strsim::damerau_levenshtein(word, name) == 1
+    word.len() <= MAX_WORD_LENGTH && strsim::damerau_levenshtein(word, name) == 1
 }
 
 /// Groups of words that users may substitute for each other in a command or flag name, such as
@@ -57,6 +65,10 @@ pub fn nearest_with_synonyms<'n>(
     word: &str,
     names: impl Iterator<Item = (&'n str, Vec<String>)>,
 ) -> Option<&'n str> {
+    if word.len() > MAX_WORD_LENGTH {
+        return None;
+    }
+
     let word = normalized(word);
     let mut close_names = Vec::new();
     for (name, aliases) in names {
@@ -157,6 +169,7 @@ fn parts(name: &str) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use proptest::prelude::*;
 
     /// Unrelated words get no suggestion.
     #[test]
@@ -170,6 +183,20 @@ mod tests {
         assert_eq!(nearest("find"), Some("findKey"));
         for other in ["", "x", "-x", "select", "genKey", "gen"] {
             assert_eq!(nearest(other), None, "{other}");
+        }
+    }
+
+    proptest! {
+        /// The name is one edit away, so only the word's length can prevent a match.
+        #[test]
+        fn word_over_256_bytes_gets_no_suggestion(word in "[a-z]{254,259}|[äöü]{127,130}") {
+            let name = format!("{word}x");
+            let expected = if word.len() <= 256 { Some(name.as_str()) } else { None };
+
+            prop_assert_eq!(nearest(&word, [name.as_str()].into_iter()), expected);
+            let without_aliases = [(name.as_str(), Vec::new())].into_iter();
+            prop_assert_eq!(nearest_with_synonyms(&word, without_aliases), expected);
+            prop_assert_eq!(is_typo(&word, &name), expected.is_some());
         }
     }
 }
