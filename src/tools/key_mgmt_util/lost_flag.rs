@@ -28,7 +28,8 @@ pub fn explain(command: &Command, flag: &Declaration, value: &str) -> Option<Str
 
     let mut parts: Vec<_> = INVISIBLE.as_ref()?.split(value).collect();
     // A flag that takes a value doesn't count at the end of a longer word, as in `$name-id` with a
-    // name from a CRLF file. If it really was lost, its value is left over and fails to parse.
+    // name from a CRLF file. If it really was lost, its value is left over and fails to parse,
+    // unless that value was empty.
     if command.flag(parts.last()?).is_some_and(|last| !last.declaration().is_switch()) {
         parts.pop();
     }
