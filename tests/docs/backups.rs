@@ -53,7 +53,7 @@ fn assert_fails_without_effect(reader: &Reader, block: &str) {
 }
 
 #[test]
-fn restore_ignores_a_killed_session_and_leaves_the_old_cluster_unchanged() {
+fn restore_ignores_a_killed_session_and_keeps_the_old_cluster() {
     let [back_up, restore] = recipe();
     let reader = Reader::new();
     reader.run(CREATE_KEY, PAGE);

@@ -493,6 +493,18 @@ fn empty_password_does_not_count_as_a_failed_login() {
 }
 
 #[test]
+fn password_that_is_not_utf8_does_not_count_as_a_failed_login() {
+    let scratch = Scratch::new();
+    scratch.run(&["cluster", "init"], "").succeeded();
+    public_key(&scratch, "rsa.pub");
+    let before = scratch.run(&["cluster", "show"], "").succeeded();
+
+    let finished = scratch.run(&["cluster", "register-key", "alice", "key.pem"], b"passw\xf6rd\n");
+    assert_eq!(expect_failure(&finished), "kmu: the password is not valid UTF-8\n");
+    assert_eq!(scratch.run(&["cluster", "show"], "").succeeded(), before);
+}
+
+#[test]
 #[ignore = "needs strace"]
 fn registering_a_key_fails_if_it_cannot_be_flushed_to_disk() {
     let scratch = Scratch::new();

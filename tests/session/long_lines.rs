@@ -170,7 +170,7 @@ fn cluster_with_public_key_file() -> Scratch {
 }
 
 #[test]
-fn endless_password_is_rejected_without_counting_a_failed_login() {
+fn endless_password_is_rejected_before_any_login() {
     let scratch = cluster_with_public_key_file();
     let before = scratch.run(&["cluster", "show"], "").succeeded();
 
