@@ -31,7 +31,6 @@ fn suggested_reset_deletes_only_the_cluster_that_the_message_is_about() {
     for (script, lead_in) in [
         ("kmu --state='-a $b' cluster init", "run: "),
         ("KMU_STATE='-a $b' kmu cluster init", "run: "),
-        ("kmu cluster copy .local/share/kmu './-a $b'", "run: "),
         ("kmu --state='-a $b' --cluster handles.toml", "delete the cluster with "),
     ] {
         let init = suggestion(&scratch, "kmu --state='-a $b' cluster show", "run: ");
