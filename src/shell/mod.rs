@@ -63,6 +63,9 @@ use tool::{Console, LineOutcome, Notice, TRAILING_COMMENT_HINT, Tool};
 const CONTINUES_AFTER_EXIT: &str =
     "the input continues after the session's end, and the rest wasn't run";
 
+const UNFINISHED_COMMAND: &str = "the script ends in the middle of a command, so that command \
+                                  didn't run; finish it, or remove its last backslash";
+
 pub struct Shell {
     tool: Box<dyn Tool>,
     console: ShellConsole,
@@ -270,6 +273,10 @@ impl Shell {
 
             let line = self.read_line()?;
             let Some(outcome) = self.run_line(line)? else {
+                if self.tool.is_continuing() && self.options.presentation.input == Input::Script {
+                    self.console.warn_without_line_number(&UNFINISHED_COMMAND);
+                    any_line_failed = true;
+                }
                 self.end_without_exit()?;
                 break;
             };

@@ -66,6 +66,7 @@ mod text_encodings;
 mod translate;
 mod translated_runbooks;
 mod translated_scripts;
+mod unfinished_scripts;
 mod unlisted_servers;
 mod user_rights;
 mod user_scripts;

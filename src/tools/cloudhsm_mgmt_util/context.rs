@@ -12,7 +12,7 @@ use crate::shell::journal::note_difference;
 use crate::shell::presentation::Persona;
 use crate::shell::tool::{Console, LineOutcome};
 use crate::tools::common::error_hints;
-use crate::tools::common::question::Question;
+use crate::tools::common::question::{Question, note_unanswered};
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
@@ -89,7 +89,7 @@ impl Context<'_> {
     }
 
     /// Warns that the change won't be synchronized to nodes that miss it, and asks whether to
-    /// continue. A canceled prompt or the end of input counts as no.
+    /// continue. A canceled prompt or the end of input counts as no, but fails a `--strict` script.
     pub fn confirm(&mut self) -> bool {
         let question = Question::Confirmation;
         debug_assert!(self.questions.contains(&question));
@@ -102,16 +102,25 @@ impl Context<'_> {
     /// Returns `None` if the prompt is canceled, the input ends, or a command was read in place of
     /// the answer and `--strict` stops there.
     fn choose(&mut self, question: Question, prompt: &str, retry_prompt: &str) -> Option<Word> {
-        let mut answer = self.console.ask(prompt).ok()?;
-        while !question.is_answered_by(&answer) {
+        let mut prompt = prompt;
+        while let Ok(answer) = self.console.ask(prompt) {
+            if question.is_answered_by(&answer) {
+                return Some(answer);
+            }
+
             let was_command =
                 question.report_lost_command(&answer, self.nearest_name, self.console);
             if was_command && self.stops_at_failure {
                 return None;
             }
-            answer = self.console.ask(retry_prompt).ok()?;
+            prompt = retry_prompt;
         }
-        Some(answer)
+
+        // At a recovery question, the command has already failed with its own error.
+        if self.stops_at_failure && question == Question::Confirmation {
+            note_unanswered(self.console);
+        }
+        None
     }
 
     /// Prompts for a line. Returns an empty string if the prompt is canceled or there is no input.

@@ -82,9 +82,7 @@ impl Question {
             console.warn(TRAILING_COMMENT_HINT);
         }
 
-        let failure = "its question wasn't answered";
-        console.note_unmet(failure);
-        console.note_error(failure);
+        note_unanswered(console);
         if let Some(recorder) = console.recorder() {
             recorder.has_lost_command = true;
         }
@@ -100,4 +98,11 @@ impl Question {
             _ => None,
         }
     }
+}
+
+/// Makes `--strict` fail the running command, because its question wasn't answered.
+pub(crate) fn note_unanswered(console: &mut dyn Console) {
+    let failure = "its question wasn't answered";
+    console.note_unmet(failure);
+    console.note_error(failure);
 }
