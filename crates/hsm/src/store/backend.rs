@@ -20,11 +20,8 @@ pub trait Backend: Send {
     /// Runs a query and returns its rows.
     fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error>;
 
-    /// Runs several queries, and returns the rows of each. A remote database answers them all from
-    /// one snapshot. With a local one, the caller must keep other writers out.
-    fn query_together(&self, queries: &[String]) -> Result<Vec<Vec<Row>>, Error> {
-        queries.iter().map(|sql| self.query(sql, &[])).collect()
-    }
+    /// Runs `queries` on one snapshot of the database, and returns the rows of each.
+    fn query_together(&self, queries: &[String]) -> Result<Vec<Vec<Row>>, Error>;
 
     /// Executes a write in the current transaction. Errors may be deferred until the commit.
     fn execute(&self, sql: &str, values: &[Value]) -> Result<(), Error>;

@@ -4,8 +4,8 @@ use super::value::Row;
 use super::{Change, Endpoint, Error, Store, keys, users};
 
 impl Store {
-    /// Copies the cluster into the empty store `target`. A writable local source is locked
-    /// throughout. PostgreSQL is read from a snapshot instead, which needs no write permission.
+    /// Copies one snapshot of the cluster into the empty store `target`. A writable local source is
+    /// locked throughout, so that no other process can migrate its keys meanwhile.
     ///
     /// # Errors
     /// [`Error::NotEmpty`] if `target` already holds a cluster, and any error from

@@ -15,9 +15,16 @@ pub(crate) enum Hook {
 
 type Interference = Box<dyn FnOnce()>;
 
+/// An action that waits for a query. See `before_query`.
+struct QueryHook {
+    fragment: &'static str,
+    skipped: usize,
+    action: Box<dyn FnOnce() -> Result<(), Error>>,
+}
+
 thread_local! {
     static NEXT: Cell<Option<(Hook, Interference)>> = const { Cell::new(None) };
-    static FAILING: Cell<Option<(&'static str, usize)>> = const { Cell::new(None) };
+    static QUERY_HOOK: Cell<Option<QueryHook>> = const { Cell::new(None) };
 }
 
 /// Runs `action` at `moment` in this thread's next transaction on a persistent store.
@@ -32,23 +39,36 @@ pub(crate) fn interrupt(moment: Hook, action: impl FnOnce() + 'static) {
     NEXT.set(Some((moment, Box::new(action))));
 }
 
-/// Injects a failure into this thread's next SQLite query that contains `fragment`, after letting
-/// `skipped` such queries succeed.
-pub(crate) fn fail_query(fragment: &'static str, skipped: usize) {
-    FAILING.set(Some((fragment, skipped)));
+/// Runs `action` before this thread's next SQLite query that contains `fragment`, after letting
+/// `skipped` such queries pass. If `action` fails, so does the query.
+pub(super) fn before_query(
+    fragment: &'static str,
+    skipped: usize,
+    action: impl FnOnce() -> Result<(), Error> + 'static,
+) {
+    QUERY_HOOK.set(Some(QueryHook { fragment, skipped, action: Box::new(action) }));
 }
 
-/// Fails if `sql` is the query that `fail_query` selected.
+/// Injects a failure into a query, which is selected as for `before_query`.
+pub(crate) fn fail_query(fragment: &'static str, skipped: usize) {
+    before_query(fragment, skipped, || Err(Error::Database(String::from("disk I/O error"))));
+}
+
+/// Removes the action of `before_query`, and returns whether it was still waiting.
+pub(super) fn cancel_query_hook() -> bool {
+    QUERY_HOOK.take().is_some()
+}
+
+/// Runs the action of `before_query` if `sql` is the selected query.
 pub(super) fn check_query(sql: &str) -> Result<(), Error> {
-    let Some((fragment, skipped)) = FAILING.get() else { return Ok(()) };
-    if !sql.contains(fragment) {
-        return Ok(());
-    }
-    if skipped > 0 {
-        FAILING.set(Some((fragment, skipped - 1)));
-        return Ok(());
+    let Some(mut hook) = QUERY_HOOK.take() else { return Ok(()) };
+    if sql.contains(hook.fragment) {
+        if hook.skipped == 0 {
+            return (hook.action)();
+        }
+        hook.skipped -= 1;
     }
 
-    FAILING.set(None);
-    Err(Error::Database(String::from("disk I/O error")))
+    QUERY_HOOK.set(Some(hook));
+    Ok(())
 }

@@ -257,7 +257,6 @@ impl Backend for Postgres {
         Ok(rows)
     }
 
-    /// Runs `queries` on one snapshot of the database, and returns the rows of each.
     fn query_together(&self, queries: &[String]) -> Result<Vec<Vec<Row>>, Error> {
         let mut statements = vec![
             Statement::new("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ", &[]),

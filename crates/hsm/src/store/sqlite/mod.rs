@@ -151,6 +151,17 @@ impl Backend for Sqlite {
         Ok(rows)
     }
 
+    fn query_together(&self, queries: &[String]) -> Result<Vec<Vec<Row>>, Error> {
+        // A savepoint starts a transaction like `BEGIN`, but also works inside one.
+        self.run("SAVEPOINT snapshot")?;
+        let results: Result<_, Error> = queries.iter().map(|sql| self.query(sql, &[])).collect();
+        let released = self.run("RELEASE snapshot");
+
+        let rows = results?;
+        released?;
+        Ok(rows)
+    }
+
     fn execute(&self, sql: &str, values: &[Value]) -> Result<(), Error> {
         let connection = self.connection.get()?;
         self.count_change();

@@ -1,6 +1,6 @@
 //! The backend for a read-only database without a WAL. SQLite treats the file as immutable, but its
 //! owner can still modify it. When that happens, this backend reopens the file and repeats the
-//! query.
+//! read.
 
 use std::cell::RefCell;
 use std::path::Path;
@@ -59,8 +59,7 @@ fn open(endpoint: &Endpoint) -> Result<Opened, Error> {
     loop {
         let before = FileStamp::of(&endpoint.database);
         let backend = endpoint.connect()?;
-        let is_in_memory = backend.connection.get()?.path().is_none_or(str::is_empty);
-        if backend.is_writable || is_in_memory {
+        if backend.is_writable {
             return Ok(Opened { backend, stamp: None });
         }
 
@@ -72,7 +71,10 @@ fn open(endpoint: &Endpoint) -> Result<Opened, Error> {
 
         // If the files changed while they were being opened, try again.
         if before == after {
-            return Ok(Opened { backend, stamp: Some(after) });
+            // A database in an old format was copied to memory, where later writes can't affect it.
+            let is_in_memory = backend.connection.get()?.path().is_none_or(str::is_empty);
+            let stamp = if is_in_memory { None } else { Some(after) };
+            return Ok(Opened { backend, stamp });
         }
     }
 }
@@ -82,12 +84,12 @@ struct ReadOnly {
     opened: RefCell<Opened>,
 }
 
-impl Backend for ReadOnly {
-    /// Runs a query, and repeats it on a new connection if the database file has changed meanwhile.
-    fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error> {
+impl ReadOnly {
+    /// Runs `read`, and repeats it on a new connection if the database file has changed meanwhile.
+    fn retry_if_changed<T>(&self, read: impl Fn(&Sqlite) -> Result<T, Error>) -> Result<T, Error> {
         loop {
             let opened = self.opened.borrow();
-            let result = opened.backend.query(sql, values);
+            let result = read(&opened.backend);
             // Without a stamp, the file wasn't opened as immutable, so the result is reliable.
             let Some(stamp) = &opened.stamp else { return result };
             if *stamp == FileStamp::of(&self.endpoint.database) {
@@ -98,6 +100,16 @@ impl Backend for ReadOnly {
             drop(opened);
             self.opened.replace(open(&self.endpoint)?);
         }
+    }
+}
+
+impl Backend for ReadOnly {
+    fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error> {
+        self.retry_if_changed(|backend| backend.query(sql, values))
+    }
+
+    fn query_together(&self, queries: &[String]) -> Result<Vec<Vec<Row>>, Error> {
+        self.retry_if_changed(|backend| backend.query_together(queries))
     }
 
     fn execute(&self, _sql: &str, _values: &[Value]) -> Result<(), Error> {
@@ -120,5 +132,66 @@ impl Backend for ReadOnly {
 
     fn is_writable(&self) -> bool {
         false
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs::File;
+    use std::time::Duration;
+
+    use super::*;
+    use crate::store::{self, Store, races};
+
+    /// Copies a read-only store once for each query that the copy runs. Just before that query,
+    /// another connection commits a change to the first and the last table that is copied.
+    ///
+    /// The tests build their backends by hand, because root can write to a read-only file.
+    fn assert_copies_are_snapshots(connect: fn(&Endpoint) -> Box<dyn Backend>) {
+        let mut copies_with_change = 0;
+        for skipped in 0.. {
+            let directory = tempfile::tempdir().unwrap();
+            let file = directory.path().join("database");
+            File::create(&file).unwrap();
+            let sqlite = Endpoint::on_disk(directory.path(), file, Duration::from_secs(1));
+
+            let mut writer = Store::connect(store::Endpoint::Sqlite(sqlite.clone())).unwrap();
+            let mut source = Store { backend: connect(&sqlite), ..writer.reconnect().unwrap() };
+            let mut target = Store::in_memory().unwrap();
+
+            races::before_query("SELECT", skipped, move || {
+                let change = writer.change()?;
+                change.set_setting("name", "value")?;
+                change.insert_token(b"record", b"approvals")?;
+                change.commit()
+            });
+            source.copy_to(&mut target).unwrap();
+            if races::cancel_query_hook() {
+                // The copy has no more queries to interrupt.
+                break;
+            }
+
+            let has_setting = target.read().setting("name").unwrap().is_some();
+            let has_token = !target.read().tokens().unwrap().is_empty();
+            assert_eq!(has_setting, has_token, "the change came before query {skipped}");
+            copies_with_change += usize::from(has_setting);
+        }
+        assert!(copies_with_change > 0);
+    }
+
+    #[test]
+    fn copy_of_a_read_only_database_with_a_wal_is_one_snapshot() {
+        assert_copies_are_snapshots(|endpoint| {
+            Box::new(Sqlite { is_writable: false, ..endpoint.connect().unwrap() })
+        });
+    }
+
+    #[test]
+    fn copy_of_an_immutable_database_is_one_snapshot() {
+        assert_copies_are_snapshots(|endpoint| {
+            let backend = endpoint.connect().unwrap();
+            let opened = Opened { backend, stamp: Some(FileStamp::of(&endpoint.database)) };
+            Box::new(ReadOnly { endpoint: endpoint.clone(), opened: RefCell::new(opened) })
+        });
     }
 }
