@@ -39,6 +39,12 @@ pub enum Error {
     Exists(String),
     #[error("there is no cluster in {0}")]
     Missing(String),
+    /// The source of a copy can't be read, usually because it is damaged.
+    #[error("can't copy the cluster in {location}: {cause}")]
+    UnreadableSource { location: String, cause: store::Error },
+    /// The copy was made, but its source is damaged.
+    #[error("the source {location} failed its integrity check, so the copy may lack keys: {cause}")]
+    DamagedSource { location: String, cause: store::Error },
     #[error(transparent)]
     Store(#[from] store::Error),
     #[error(transparent)]
@@ -263,11 +269,21 @@ fn open(location: &Location, lock_timeout: Duration) -> Result<Store, Error> {
     if store.is_new() { Err(missing()) } else { Ok(store) }
 }
 
+/// Copies a cluster. A source that fails the integrity check is an error, but is still copied if
+/// possible, because a copy is the only way to repair a damaged index or audit log.
 pub(crate) fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<String, Error> {
     let from = Location::parse(from).map_err(Error::Refused)?;
     let to = Location::parse(to).map_err(Error::Refused)?;
+    let unreadable = |cause| Error::UnreadableSource { location: from.to_string(), cause };
 
-    let mut source = open(&from, lock_timeout)?;
+    let mut source = match open(&from, lock_timeout) {
+        Ok(source) => source,
+        Err(Error::Store(cause @ (store::Error::Database(_) | store::Error::NoUsers))) => {
+            return Err(unreadable(cause));
+        }
+        Err(other) => return Err(other),
+    };
+    let integrity = source.check();
     // Keys in the old storage format can be copied to a directory, but not to a database URL. Check
     // for them first, because just opening the target would write to that database.
     if to.directory().is_none() {
@@ -278,18 +294,26 @@ pub(crate) fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<S
     if !target.is_new() {
         return Err(Error::Exists(to.to_string()));
     }
-    source.copy_to(&mut target).map_err(|error| match error {
+    let explain = |error| match error {
         store::Error::NotEmpty => Error::Exists(to.to_string()),
-        other => Error::Store(other),
-    })?;
+        // The target was empty, so a damaged record must have come from the source.
+        store::Error::Record => unreadable(error),
+        _ if integrity.is_err() => unreadable(error),
+        _ => Error::Store(error),
+    };
+    source.copy_to(&mut target).map_err(explain)?;
 
-    let users = target.read().users()?;
+    let users = target.read().users().map_err(explain)?;
     let exposed_users: Vec<_> = users
         .iter()
         .filter(|user| user.has_published_password())
         .map(|user| user.name.as_str())
         .collect();
     warn_of_risks(&to, &exposed_users, warn);
+
+    if let Err(cause) = integrity {
+        return Err(Error::DamagedSource { location: from.to_string(), cause });
+    }
     Ok(format!("The cluster in {from} was copied to {to}\n"))
 }
 

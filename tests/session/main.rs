@@ -11,6 +11,7 @@ mod cluster_command;
 mod command_finder;
 mod configure_client;
 mod corrected_output;
+mod damaged_state;
 mod dialects;
 mod ecdsa_signatures;
 mod encoding_hints;

@@ -10,7 +10,7 @@ use crate::support::{Finished, LOGIN, Scratch};
 /// An unprivileged user, because root ignores file permissions.
 const NOBODY: u32 = 65_534;
 
-fn set_owner_and_mode(path: &Path, mode: u32) {
+pub fn set_owner_and_mode(path: &Path, mode: u32) {
     if rustix::process::geteuid().is_root() {
         chown(path, Some(NOBODY), Some(NOBODY)).unwrap();
     }
@@ -18,7 +18,7 @@ fn set_owner_and_mode(path: &Path, mode: u32) {
 }
 
 /// Runs a copy of kmu that all users can execute. Switches to `NOBODY` if the tests run as root.
-fn run(scratch: &Scratch, arguments: &[&str]) -> Finished {
+pub fn run(scratch: &Scratch, arguments: &[&str]) -> Finished {
     let program = scratch.path("kmu");
     if !program.exists() {
         // Use `cp` so that this process never opens the copy for writing. A child forked by another

@@ -92,14 +92,10 @@ pub enum Error {
 }
 
 impl Error {
-    /// Returns the error for a corrupt SQLite database. The usual cause is restoring
-    /// `cluster.sqlite` from a backup without deleting the old write-ahead log, which SQLite then
-    /// applies to the restored file.
+    /// Returns the error for a corrupt SQLite database.
     pub(super) fn damaged(reason: &str) -> Self {
         Self::Database(format!(
-            "{reason}. If you have restored cluster.sqlite from a backup, delete \
-             cluster.sqlite-wal and cluster.sqlite-shm, which belong to the replaced file, and \
-             restore it again"
+            "{reason}. Restore an intact backup to a new directory with kmu cluster copy"
         ))
     }
 }

@@ -486,6 +486,6 @@ mod tests {
         std::fs::copy(&backup, restored.path().join("database")).unwrap();
         std::fs::copy(wal_path(&file), restored.path().join("database-wal")).unwrap();
         let reason = open_in(restored.path()).check().unwrap_err().to_string();
-        assert!(reason.contains("delete cluster.sqlite-wal"), "{reason}");
+        assert!(reason.contains("Restore an intact backup to a new directory"), "{reason}");
     }
 }

@@ -126,6 +126,10 @@ impl Backend for ReadOnly {
 
     fn roll_back(&self) {}
 
+    fn check(&self) -> Result<(), Error> {
+        self.retry_if_changed(Sqlite::check)
+    }
+
     fn has_indexes(&self) -> bool {
         self.opened.borrow().backend.has_indexes
     }
