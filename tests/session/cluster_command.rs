@@ -271,6 +271,28 @@ fn copy_does_not_advise_deleting_the_destination_or_creating_the_source() {
 }
 
 #[test]
+fn creating_a_cluster_below_an_unexpanded_tilde_causes_a_warning() {
+    let warning = "kmu: ~ wasn't expanded, so the new cluster is in ./~/x; for your home \
+                   directory, use $HOME instead of ~\n";
+    for (line, expected) in [
+        ("--state=~/x listUsers", warning),
+        ("--state=~/x cloudhsm-cli user list", warning),
+        ("--state=~/x cluster init", warning),
+        ("cluster copy s ~/x", warning),
+        ("--state=./~/x cluster init", ""),
+    ] {
+        let scratch = Scratch::new();
+        cluster(&scratch, &["init"], "").succeeded();
+        let finished = scratch.run(&line.split(' ').collect::<Vec<_>>(), "");
+        assert_eq!((finished.status(), finished.stderr().as_str()), (0, expected), "{line}");
+        assert!(scratch.path("~/x/cluster.sqlite").exists(), "{line}");
+
+        let reopened = scratch.run(&["--state=~/x", "listUsers"], "");
+        assert_eq!((reopened.status(), reopened.stderr().as_str()), (0, ""), "{line}");
+    }
+}
+
+#[test]
 fn reset_deletes_only_files_that_kmu_created() {
     let scratch = Scratch::new();
     with_keys(&scratch);

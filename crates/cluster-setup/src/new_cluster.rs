@@ -1,4 +1,4 @@
-//! Warnings shown when a cluster is created: default passwords and network file systems.
+//! Warnings shown when a cluster is created: default passwords and risky locations.
 
 use std::fmt::Display;
 use std::path::Path;
@@ -8,7 +8,7 @@ use kmu_hsm::store::Location;
 
 /// Warns about well-known default passwords if the cluster is on a database server, where other
 /// machines can reach it. Also warns if its directory is on a network file system, because SQLite
-/// databases can't safely be shared between machines.
+/// databases can't safely be shared between machines, or if its path starts with an unexpanded `~`.
 pub fn warn_of_risks(location: &Location, default_password_users: &[&str], warn: fn(&dyn Display)) {
     // A cluster without a directory is on a database server.
     let Some(directory) = location.directory() else {
@@ -21,6 +21,14 @@ pub fn warn_of_risks(location: &Location, default_password_users: &[&str], warn:
         return;
     };
 
+    if directory.starts_with("~") {
+        // Without `./`, the path would mean the home directory when pasted into `rm -r`.
+        warn(&format_args!(
+            "~ wasn't expanded, so the new cluster is in ./{}; for your home directory, use $HOME \
+             instead of ~",
+            directory.display()
+        ));
+    }
     if let Some(name) = network_file_system(directory) {
         warn(&format_args!(
             "{} is on a network file system ({name}): use this cluster from only one machine, or \
