@@ -46,7 +46,7 @@ pub enum ClusterAction {
         #[arg(long)]
         yes: bool,
     },
-    /// Copy a cluster to a new directory or database
+    /// Copy a cluster to a new directory or database, to back up or restore it
     Copy {
         /// Directory or URL of the cluster to copy
         from: OsString,

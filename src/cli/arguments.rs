@@ -26,6 +26,9 @@ const TAKES_PROGRAM: [&str; 2] = ["run", "sweep"];
 /// What other test runners call `--bless`.
 const BLESS_SYNONYMS: [&str; 5] = ["-u", "--update", "--accept", "--overwrite", "--regenerate"];
 
+/// What people who look for `kmu cluster copy` may try instead.
+const COPY_SYNONYMS: [&str; 2] = ["backup", "restore"];
+
 impl Cli {
     /// Parses the process's arguments, or exits after printing the help, the version or a usage
     /// error.
@@ -202,6 +205,16 @@ fn exit_with_usage(mut error: clap::Error, arguments: &[OsString], subcommand: &
         if subcommand == TEST {
             suggest_test_option(&mut error);
         }
+    }
+
+    if subcommand == "cluster"
+        && let Some(ContextValue::String(unknown)) = error.get(ContextKind::InvalidSubcommand)
+        && COPY_SYNONYMS.contains(&unknown.as_str())
+    {
+        // For `restore`, clap would suggest `reset`, which deletes the cluster.
+        error.remove(ContextKind::SuggestedSubcommand);
+        let tip = "to back up or restore a cluster, use 'kmu cluster copy FROM TO'";
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
     }
 
     let is_usage_error = error.use_stderr();

@@ -174,7 +174,7 @@ pub struct Cli {
 /// kmu's own subcommands, as opposed to the commands of the emulated tools.
 #[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
 pub enum TopCommand {
-    /// Create, inspect, copy or delete a cluster
+    /// Create, inspect, copy, back up, restore or delete a cluster
     Cluster {
         #[command(subcommand)]
         action: ClusterAction,

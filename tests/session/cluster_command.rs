@@ -271,6 +271,23 @@ fn copy_does_not_advise_deleting_the_destination_or_creating_the_source() {
 }
 
 #[test]
+fn backup_and_restore_lead_to_copy() {
+    let scratch = Scratch::new();
+    let tip = "tip: to back up or restore a cluster, use 'kmu cluster copy FROM TO'\n";
+    for line in ["cluster backup", "cluster restore a b", "--state s cluster restore --help"] {
+        let finished = scratch.run(&line.split(' ').collect::<Vec<_>>(), "");
+        let errors = finished.stderr();
+        assert_eq!(finished.status(), 2);
+        assert!(errors.contains(tip) && !errors.contains("reset"), "{errors}");
+    }
+
+    for arguments in [&["--help"][..], &["cluster", "--help"], &["cluster", "copy", "--help"]] {
+        let help = scratch.run(arguments, "").succeeded();
+        assert!(help.contains("back up") && help.contains("restore"), "{help}");
+    }
+}
+
+#[test]
 fn creating_a_cluster_below_an_unexpanded_tilde_causes_a_warning() {
     let warning = "kmu: ~ wasn't expanded, so the new cluster is in ./~/x; for your home \
                    directory, use $HOME instead of ~\n";
