@@ -1,6 +1,6 @@
-//! Masked objects: backups of keys with all their attributes, encrypted under the cluster's masking
-//! key. Only the same cluster and its clones can read them, so even non-extractable keys can be
-//! backed up.
+//! Masked objects: backups of keys, encrypted under the cluster's masking key. A restored key has
+//! all its attributes except `OBJ_ATTR_TRUSTED`. Only the same cluster and its clones can read a
+//! masked object, so even non-extractable keys can be backed up.
 
 use crate::crypto::seal::{self, SealingKey};
 use crate::session::Admitted;
