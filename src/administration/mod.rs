@@ -275,12 +275,17 @@ pub(crate) fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<S
     let from = Location::parse(from).map_err(Error::Refused)?;
     let to = Location::parse(to).map_err(Error::Refused)?;
     let unreadable = |cause| Error::UnreadableSource { location: from.to_string(), cause };
+    let damaged = |cause| Error::DamagedSource { location: from.to_string(), cause };
 
     let mut source = match open(&from, lock_timeout) {
         Ok(source) => source,
-        Err(Error::Store(cause @ (store::Error::Database(_) | store::Error::NoUsers))) => {
-            return Err(unreadable(cause));
-        }
+        // These errors don't say which cluster they are about.
+        Err(Error::Store(
+            cause @ (store::Error::Database(_)
+            | store::Error::NoUsers
+            | store::Error::OtherProgram
+            | store::Error::UnknownFormat(_)),
+        )) => return Err(unreadable(cause)),
         Err(other) => return Err(other),
     };
     let integrity = source.check();
@@ -294,16 +299,18 @@ pub(crate) fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<S
     if !target.is_new() {
         return Err(Error::Exists(to.to_string()));
     }
-    let explain = |error| match error {
+    // The target is empty, so any damaged record must come from the source.
+    source.copy_to(&mut target).map_err(|error| match error {
         store::Error::NotEmpty => Error::Exists(to.to_string()),
-        // The target was empty, so a damaged record must have come from the source.
         store::Error::Record => unreadable(error),
         _ if integrity.is_err() => unreadable(error),
         _ => Error::Store(error),
-    };
-    source.copy_to(&mut target).map_err(explain)?;
+    })?;
 
-    let users = target.read().users().map_err(explain)?;
+    let users = target.read().users().map_err(|error| match error {
+        store::Error::Record => damaged(error),
+        _ => Error::Store(error),
+    })?;
     let exposed_users: Vec<_> = users
         .iter()
         .filter(|user| user.has_published_password())
@@ -311,9 +318,7 @@ pub(crate) fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<S
         .collect();
     warn_of_risks(&to, &exposed_users, warn);
 
-    if let Err(cause) = integrity {
-        return Err(Error::DamagedSource { location: from.to_string(), cause });
-    }
+    integrity.map_err(damaged)?;
     Ok(format!("The cluster in {from} was copied to {to}\n"))
 }
 

@@ -105,7 +105,7 @@ fn copy_fails_and_names_the_source_whenever_the_check_fails() {
             _ => database[page.start + rng.below(16) as usize] ^= 1 << rng.below(8),
         }
 
-        // SQLite is the judge, so that a check that is missing in both commands is noticed.
+        // Ask SQLite directly, so that the test fails if both commands skip the check.
         let connection = Connection::open(fixture.scratch.write("probe", &database)).unwrap();
         let verdict = connection.query_row("PRAGMA quick_check(1)", [], |row| row.get(0));
         if verdict == Ok(String::from("ok")) {
@@ -159,6 +159,26 @@ fn source_that_cannot_be_copied_is_named_and_leaves_no_cluster() {
 
         let shown = run(&fixture.scratch, &["--state", "rescued", "cluster", "show"]);
         assert!(shown.stderr().contains("there is no cluster"), "{}", shown.stderr());
+    }
+}
+
+#[test]
+fn source_is_named_for_damage_that_sqlite_does_not_detect() {
+    let fixture = Fixture::new();
+    let not_copied = "kmu: can't copy the cluster in original: ";
+    for (sql, expected) in [
+        ("PRAGMA user_version = 0", not_copied),
+        ("PRAGMA user_version = 99", not_copied),
+        ("DELETE FROM users", not_copied),
+        ("UPDATE keys SET label = CAST(x'ff' AS TEXT)", not_copied),
+        ("UPDATE users SET user_type = 99999", MAY_LACK_KEYS),
+    ] {
+        let file = fixture.scratch.write("edited", &fixture.database);
+        Connection::open(&file).unwrap().execute_batch(sql).unwrap();
+
+        let copied = fixture.copy(&fs::read(file).unwrap(), Access::Writable);
+        assert_eq!(copied.status(), 1, "{sql}");
+        assert!(copied.stderr().starts_with(expected), "{sql}: {}", copied.stderr());
     }
 }
 
