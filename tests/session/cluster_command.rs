@@ -271,7 +271,7 @@ fn copy_does_not_advise_deleting_the_destination_or_creating_the_source() {
 }
 
 #[test]
-fn backup_and_restore_lead_to_copy() {
+fn backup_and_restore_suggest_copy() {
     let scratch = Scratch::new();
     let tip = "tip: to back up or restore a cluster, use 'kmu cluster copy FROM TO'\n";
     for line in ["cluster backup", "cluster restore a b", "--state s cluster restore --help"] {

@@ -24,7 +24,7 @@ pub fn run(scratch: &Scratch, arguments: &[&str]) -> Finished {
         // Use `cp` so that this process never opens the copy for writing. A child forked by another
         // test could inherit that descriptor, and executing the copy would then fail with
         // `ETXTBSY`.
-        scratch.shell(concat!("cp '", env!("CARGO_BIN_EXE_kmu"), "' kmu"));
+        scratch.shell(concat!("cp '", env!("CARGO_BIN_EXE_kmu"), "' kmu && chmod 755 kmu"));
     }
     let mut command = scratch.program(program);
     command.args(arguments);

@@ -149,10 +149,11 @@ mod tests {
 
     /// Copies a read-only store once for each query that the copy runs. Just before that query,
     /// another connection commits a change to the first and the last table that is copied.
+    /// Asserts that each copy has all of the change or none of it, and returns which ones have it.
     ///
     /// The tests build their backends by hand, because root can write to a read-only file.
-    fn assert_copies_are_snapshots(connect: fn(&Endpoint) -> Box<dyn Backend>) {
-        let mut copies_with_change = 0;
+    fn copy_during_changes(connect: fn(&Endpoint) -> Box<dyn Backend>) -> Vec<bool> {
+        let mut has_change = Vec::new();
         for skipped in 0.. {
             let directory = tempfile::tempdir().unwrap();
             let file = directory.path().join("database");
@@ -178,24 +179,26 @@ mod tests {
             let has_setting = target.read().setting("name").unwrap().is_some();
             let has_token = !target.read().tokens().unwrap().is_empty();
             assert_eq!(has_setting, has_token, "the change came before query {skipped}");
-            copies_with_change += usize::from(has_setting);
+            has_change.push(has_setting);
         }
-        assert!(copies_with_change > 0);
+        has_change
     }
 
     #[test]
     fn copy_of_a_read_only_database_with_a_wal_is_one_snapshot() {
-        assert_copies_are_snapshots(|endpoint| {
+        let has_change = copy_during_changes(|endpoint| {
             Box::new(Sqlite { is_writable: false, ..endpoint.connect().unwrap() })
         });
+        assert!(has_change.contains(&true) && has_change.contains(&false), "{has_change:?}");
     }
 
     #[test]
-    fn copy_of_an_immutable_database_is_one_snapshot() {
-        assert_copies_are_snapshots(|endpoint| {
+    fn copy_of_an_immutable_database_starts_over_after_a_change() {
+        let has_change = copy_during_changes(|endpoint| {
             let backend = endpoint.connect().unwrap();
             let opened = Opened { backend, stamp: Some(FileStamp::of(&endpoint.database)) };
             Box::new(ReadOnly { endpoint: endpoint.clone(), opened: RefCell::new(opened) })
         });
+        assert!(has_change.contains(&true) && !has_change.contains(&false), "{has_change:?}");
     }
 }
