@@ -54,7 +54,7 @@ impl CloudhsmMgmtUtil {
 
     /// Sets whether `--strict` ends the session at the first failure. A question then isn't
     /// repeated after it has consumed a command, because a later answer is meant for another
-    /// question.
+    /// question. A missing confirmation also fails its command.
     pub fn stopping_at_failure(self, stops_at_failure: bool) -> Self {
         Self { stops_at_failure, ..self }
     }
