@@ -10,7 +10,7 @@ use rusqlite::Connection;
 use rusqlite::config::DbConfig;
 
 use super::connections::{self, Registered};
-use super::files::{copy_to_memory, open_in_memory, open_on_disk};
+use super::files::{copy_to_memory, needs_immutable, open_immutable, open_in_memory, open_on_disk};
 use super::wal::Wal;
 use super::{Commits, Sqlite, indexes, retry_while_locked};
 use crate::store::{Error, format, permissions};
@@ -39,6 +39,7 @@ pub struct Endpoint {
 struct Prepared {
     connection: Connection,
     is_writable: bool,
+    is_immutable: bool,
     has_indexes: bool,
 }
 
@@ -80,7 +81,7 @@ impl Endpoint {
         connections::close_inherited()?;
         // SQLite fails without waiting if several processes create the database at once, or while
         // the last connection is closing, so retry.
-        let Prepared { connection, is_writable, has_indexes } =
+        let Prepared { connection, is_writable, is_immutable, has_indexes } =
             retry_while_locked(self.lock_timeout, || self.open_and_prepare())?;
 
         connection.set_prepared_statement_cache_capacity(STATEMENTS);
@@ -102,6 +103,7 @@ impl Endpoint {
             connection: Registered::new(connection, file_identity),
             lock_timeout: self.lock_timeout,
             is_writable,
+            is_immutable,
             has_indexes,
             wal,
             commits: Arc::clone(&self.commits),
@@ -117,7 +119,10 @@ impl Endpoint {
 
     /// Opens the database, and creates or migrates its tables and indexes.
     fn open_and_prepare(&self) -> Result<Prepared, Error> {
-        let mut connection = if self.is_on_disk() {
+        let is_immutable = self.is_on_disk() && needs_immutable(&self.database);
+        let mut connection = if is_immutable {
+            open_immutable(&self.database)?
+        } else if self.is_on_disk() {
             open_on_disk(&self.database, self.lock_timeout)?
         } else {
             open_in_memory(&self.database, self.lock_timeout)?
@@ -133,6 +138,6 @@ impl Endpoint {
         // Sorting must not need a directory for temporary files.
         connection.pragma_update(None, "temp_store", "MEMORY")?;
         let has_indexes = indexes::prepare(&mut connection, self.lock_timeout)?;
-        Ok(Prepared { connection, is_writable, has_indexes })
+        Ok(Prepared { connection, is_writable, is_immutable, has_indexes })
     }
 }

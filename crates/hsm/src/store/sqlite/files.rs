@@ -25,12 +25,14 @@ pub fn open_in_memory(uri: &Path, lock_timeout: Duration) -> Result<Connection, 
     Ok(connection)
 }
 
+/// Whether `database` must be opened with [`open_immutable`], because SQLite can't create its WAL.
+pub fn needs_immutable(database: &Path) -> bool {
+    // An immutable connection would ignore an existing WAL, and miss the commits in it.
+    !permissions::is_writable(database) && !has_wal(database)
+}
+
 /// Opens a database file and configures it for concurrent access.
 pub fn open_on_disk(database: &Path, lock_timeout: Duration) -> Result<Connection, Error> {
-    // `open_read_only` would ignore a WAL, and miss the commits in it.
-    if !permissions::is_writable(database) && !has_wal(database) {
-        return open_read_only(database);
-    }
     // The file was already created with the right permissions, so SQLite must not create it.
     let connection = Connection::open_with_flags(database, READ_WRITE)?;
     connection.busy_timeout(lock_timeout)?;
@@ -77,7 +79,7 @@ fn has_wal(database: &Path) -> bool {
 
 /// Opens a database whose file or directory is read-only, without creating WAL and shared-memory
 /// files. SQLite assumes that the file never changes, so [`super::read_only`] watches for changes.
-fn open_read_only(database: &Path) -> Result<Connection, Error> {
+pub fn open_immutable(database: &Path) -> Result<Connection, Error> {
     // `immutable` can be set only in a URI.
     let uri = file_uri(database) + "?immutable=1";
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY

@@ -50,6 +50,9 @@ pub struct Sqlite {
     connection: Registered,
     lock_timeout: Duration,
     is_writable: bool,
+    /// Whether the file was opened as immutable, so that SQLite takes no locks and doesn't notice
+    /// writes by other processes.
+    is_immutable: bool,
     has_indexes: bool,
     /// `None` if the database is in memory or read-only.
     wal: Option<Wal>,

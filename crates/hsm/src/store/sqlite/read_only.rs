@@ -23,10 +23,6 @@ impl FileStamp {
     fn of(database: &Path) -> Self {
         Self { database: size_and_time(database), wal: size_and_time(&wal_path(database)) }
     }
-
-    fn has_wal(&self) -> bool {
-        self.wal.is_some()
-    }
 }
 
 /// A file's size and modification time, or `None` if it is missing or empty.
@@ -46,30 +42,28 @@ struct Opened {
 
 /// Connects, and wraps the connection in `ReadOnly` if SQLite treats the file as immutable.
 pub fn connect(endpoint: &Endpoint) -> Result<Box<dyn Backend>, Error> {
-    let opened = open(endpoint)?;
+    let opened = open(endpoint, Endpoint::connect)?;
     if opened.stamp.is_none() {
         return Ok(Box::new(opened.backend));
     }
     Ok(Box::new(ReadOnly { endpoint: endpoint.clone(), opened: RefCell::new(opened) }))
 }
 
-/// Opens a connection. If SQLite treats the database file as immutable, it won't notice writes by
-/// other processes, so this also returns a `FileStamp` for detecting them.
-fn open(endpoint: &Endpoint) -> Result<Opened, Error> {
+/// Opens a connection with `connect`. If SQLite treats the database file as immutable, it won't
+/// notice writes by other processes, so this also returns a `FileStamp` for detecting them.
+fn open(
+    endpoint: &Endpoint,
+    mut connect: impl FnMut(&Endpoint) -> Result<Sqlite, Error>,
+) -> Result<Opened, Error> {
     loop {
         let before = FileStamp::of(&endpoint.database);
-        let backend = endpoint.connect()?;
-        if backend.is_writable {
-            return Ok(Opened { backend, stamp: None });
-        }
-
-        // A database with a WAL isn't opened as immutable.
-        let after = FileStamp::of(&endpoint.database);
-        if before.has_wal() && after.has_wal() {
+        let backend = connect(endpoint)?;
+        if !backend.is_immutable {
             return Ok(Opened { backend, stamp: None });
         }
 
         // If the files changed while they were being opened, try again.
+        let after = FileStamp::of(&endpoint.database);
         if before == after {
             // A database in an old format was copied to memory, where later writes can't affect it.
             let is_in_memory = backend.connection.get()?.path().is_none_or(str::is_empty);
@@ -98,7 +92,7 @@ impl ReadOnly {
 
             // The file has changed, so the result can't be trusted.
             drop(opened);
-            self.opened.replace(open(&self.endpoint)?);
+            self.opened.replace(open(&self.endpoint, Endpoint::connect)?);
         }
     }
 }
@@ -144,6 +138,10 @@ mod tests {
     use std::fs::File;
     use std::time::Duration;
 
+    use proptest::prelude::*;
+
+    use super::super::connections::Registered;
+    use super::super::files::open_immutable;
     use super::*;
     use crate::store::{self, Store, races};
 
@@ -200,5 +198,102 @@ mod tests {
             Box::new(ReadOnly { endpoint: endpoint.clone(), opened: RefCell::new(opened) })
         });
         assert!(has_change.contains(&true) && !has_change.contains(&false), "{has_change:?}");
+    }
+
+    /// A database whose writers come and go, one at a time.
+    struct Writers {
+        endpoint: Endpoint,
+        running: Option<Sqlite>,
+        commits: u64,
+    }
+
+    #[derive(Clone, Copy, Debug)]
+    enum Step {
+        /// Starts a writer unless one is running, and commits a row.
+        Commit,
+        /// Closes the writer's connection, which checkpoints and deletes the WAL.
+        Exit,
+    }
+
+    impl Writers {
+        fn new(directory: &Path) -> Self {
+            let file = directory.join("database");
+            File::create(&file).unwrap();
+            let endpoint = Endpoint::on_disk(directory, file, Duration::from_secs(1));
+            drop(endpoint.connect().unwrap());
+            Self { endpoint, running: None, commits: 0 }
+        }
+
+        fn run(&mut self, steps: &[Step]) {
+            for step in steps {
+                match step {
+                    Step::Commit => self.commit(),
+                    Step::Exit => self.running = None,
+                }
+            }
+        }
+
+        fn commit(&mut self) {
+            let writer = self.running.get_or_insert_with(|| self.endpoint.connect().unwrap());
+            self.commits += 1;
+            // The row is large enough to grow the files, so the clock's resolution doesn't matter.
+            let sql = "INSERT INTO blobs (name, value) VALUES (?1, zeroblob(10000))";
+            writer.execute(sql, &[Value::Text(self.commits.to_string())]).unwrap();
+        }
+    }
+
+    /// Connects as a process without write access would.
+    fn connect_read_only(endpoint: &Endpoint) -> Result<Sqlite, Error> {
+        if FileStamp::of(&endpoint.database).wal.is_some() {
+            return Ok(Sqlite { is_writable: false, ..endpoint.connect()? });
+        }
+        Ok(Sqlite {
+            connection: Registered::new(open_immutable(&endpoint.database)?, None),
+            is_writable: false,
+            is_immutable: true,
+            ..Endpoint::in_memory().connect()?
+        })
+    }
+
+    /// Runs the four lists of `steps` before `open`, before and after its first attempt to connect,
+    /// and after `open`. Asserts that a query then sees every commit.
+    fn assert_reader_is_current(steps: [&[Step]; 4]) {
+        let [before_open, mut before_connect, mut after_connect, after_open] = steps;
+        let directory = tempfile::tempdir().unwrap();
+        let mut writers = Writers::new(directory.path());
+        let endpoint = writers.endpoint.clone();
+
+        writers.run(before_open);
+        let opened = open(&endpoint, |endpoint| {
+            writers.run(std::mem::take(&mut before_connect));
+            let backend = connect_read_only(endpoint);
+            writers.run(std::mem::take(&mut after_connect));
+            backend
+        });
+        let reader = ReadOnly { endpoint, opened: RefCell::new(opened.unwrap()) };
+        writers.run(after_open);
+
+        let count = reader.query("SELECT count(*) FROM blobs", &[]).unwrap().remove(0);
+        assert_eq!(count.only::<u64>().unwrap(), writers.commits);
+    }
+
+    #[test]
+    fn reader_sees_current_data_if_the_wal_is_replaced_while_opening() {
+        assert_reader_is_current([&[Step::Commit], &[Step::Exit], &[Step::Commit], &[]]);
+    }
+
+    fn steps() -> impl Strategy<Value = Vec<Step>> {
+        prop::collection::vec(prop_oneof![Just(Step::Commit), Just(Step::Exit)], 0..3)
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(64))]
+
+        #[test]
+        fn reader_sees_current_data_whenever_writers_start_and_exit(
+            steps in prop::array::uniform4(steps()),
+        ) {
+            assert_reader_is_current(steps.each_ref().map(Vec::as_slice));
+        }
     }
 }
