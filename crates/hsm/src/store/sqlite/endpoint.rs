@@ -28,7 +28,7 @@ pub struct Endpoint {
     directory: Option<PathBuf>,
     /// The path or URI that is passed to SQLite.
     pub(super) database: PathBuf,
-    lock_timeout: Duration,
+    pub(super) lock_timeout: Duration,
     /// A write counter that the connections share, so that a write on one invalidates the cached
     /// reads of the others.
     changes: Arc<AtomicU32>,

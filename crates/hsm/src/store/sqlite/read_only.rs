@@ -4,13 +4,13 @@
 
 use std::cell::RefCell;
 use std::path::Path;
-use std::time::SystemTime;
+use std::time::{Instant, SystemTime};
 
 use super::wal::wal_path;
 use super::{Endpoint, Sqlite, read_only_error};
-use crate::store::Error;
 use crate::store::backend::Backend;
 use crate::store::value::{Row, Value};
+use crate::store::{Error, permissions};
 
 /// The size and modification time of the database and its WAL (if nonempty), used to detect writes.
 #[derive(PartialEq)]
@@ -55,9 +55,22 @@ fn open(
     endpoint: &Endpoint,
     mut connect: impl FnMut(&Endpoint) -> Result<Sqlite, Error>,
 ) -> Result<Opened, Error> {
+    let begin = Instant::now();
     loop {
         let before = FileStamp::of(&endpoint.database);
-        let backend = connect(endpoint)?;
+        let backend = match connect(endpoint) {
+            Ok(backend) => backend,
+            Err(error) => {
+                // The last writer may have deleted the WAL just before SQLite tried to open it. A
+                // reader can't create a new one, but the next attempt won't need it.
+                let is_race = !permissions::is_writable(&endpoint.database)
+                    && before != FileStamp::of(&endpoint.database);
+                if is_race && begin.elapsed() < endpoint.lock_timeout {
+                    continue;
+                }
+                return Err(error);
+            }
+        };
         if !backend.is_immutable {
             return Ok(Opened { backend, stamp: None });
         }
@@ -295,5 +308,79 @@ mod tests {
         ) {
             assert_reader_is_current(steps.each_ref().map(Vec::as_slice));
         }
+    }
+
+    /// Opens `database` with a connect step that fails three times, and then succeeds. Each failed
+    /// attempt first calls `change_wal` with the WAL's path and its own number, which is also the
+    /// text of its error. Returns the number of the attempt that succeeded.
+    fn open_with_failures(
+        database: &Path,
+        lock_timeout: Duration,
+        change_wal: fn(&Path, usize),
+    ) -> Result<usize, Error> {
+        let directory = database.parent().unwrap();
+        let endpoint = Endpoint::on_disk(directory, database.to_owned(), lock_timeout);
+        std::fs::write(wal_path(database), "a commit").unwrap();
+
+        let mut attempts = 0;
+        open(&endpoint, |_| {
+            attempts += 1;
+            if attempts > 3 {
+                return Endpoint::in_memory().connect();
+            }
+            change_wal(&wal_path(database), attempts);
+            Err(Error::Database(attempts.to_string()))
+        })?;
+        Ok(attempts)
+    }
+
+    /// Deletes the WAL in odd attempts, and creates it in even ones.
+    fn toggle_wal(wal: &Path, attempt: usize) {
+        if attempt.is_multiple_of(2) {
+            std::fs::write(wal, "another commit").unwrap();
+        } else {
+            std::fs::remove_file(wal).unwrap();
+        }
+    }
+
+    #[test]
+    fn failed_open_is_repeated_while_the_files_change() {
+        let directory = tempfile::tempdir().unwrap();
+        // A missing database isn't writable, even for root.
+        let database = directory.path().join("missing");
+        assert_eq!(open_with_failures(&database, Duration::MAX, toggle_wal).unwrap(), 4);
+    }
+
+    #[test]
+    fn failed_open_returns_its_error_once_the_files_stop_changing() {
+        let directory = tempfile::tempdir().unwrap();
+        let database = directory.path().join("missing");
+
+        let result = open_with_failures(&database, Duration::MAX, |_, _| {});
+        assert!(matches!(result, Err(Error::Database(attempt)) if attempt == "1"));
+
+        let result = open_with_failures(&database, Duration::MAX, |wal, attempt| {
+            if attempt == 1 {
+                std::fs::remove_file(wal).unwrap();
+            }
+        });
+        assert!(matches!(result, Err(Error::Database(attempt)) if attempt == "2"));
+    }
+
+    #[test]
+    fn failed_open_is_not_repeated_after_the_lock_timeout() {
+        let directory = tempfile::tempdir().unwrap();
+        let database = directory.path().join("missing");
+        let result = open_with_failures(&database, Duration::ZERO, toggle_wal);
+        assert!(matches!(result, Err(Error::Database(attempt)) if attempt == "1"));
+    }
+
+    #[test]
+    fn failed_open_of_a_writable_database_is_not_repeated() {
+        let directory = tempfile::tempdir().unwrap();
+        let database = directory.path().join("database");
+        File::create(&database).unwrap();
+        let result = open_with_failures(&database, Duration::MAX, toggle_wal);
+        assert!(matches!(result, Err(Error::Database(attempt)) if attempt == "1"));
     }
 }
