@@ -1,6 +1,7 @@
 //! A cluster remains readable when its state directory is read-only.
 
-use std::os::unix::fs::{PermissionsExt, chown};
+use std::fs::File;
+use std::os::unix::fs::{FileExt, PermissionsExt, chown};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 
@@ -142,6 +143,33 @@ fn read_only_backup_with_a_wal_names_its_missing_shm_file() {
     let errors = list_keys(0o500).stderr();
     assert!(errors.contains("backup/cluster.sqlite-shm is missing"), "{errors}");
     assert!(list_keys(0o700).succeeded().contains("kept"));
+}
+
+#[test]
+fn read_only_cluster_is_locked_until_a_writer_has_rebuilt_the_shm_file() {
+    let scratch = Scratch::new();
+    let mut writer = Repl::logged_in(&scratch, &["--state", "state"], "example_user");
+    assert_eq!(code(&writer.send("genSymKey -t 31 -s 32 -l kept")), 0);
+
+    // Erase both copies of the header. That is how the file looks while a writer is starting.
+    let shm = File::options().write(true).open(scratch.path("state/cluster.sqlite-shm")).unwrap();
+    shm.write_all_at(&[0; 96], 0).unwrap();
+    set_owner_and_mode(&scratch.path(""), 0o700);
+    for file in scratch.path("state").read_dir().unwrap() {
+        set_owner_and_mode(&file.unwrap().path(), 0o400);
+    }
+    set_owner_and_mode(&scratch.path("state"), 0o500);
+
+    let list_keys = ["--state", "state", "--lock-timeout", "20", "cluster", "keys"];
+    assert_eq!(
+        run(&scratch, &list_keys).stderr(),
+        "kmu: the cluster state is locked by another process: nothing was changed, try again\n"
+    );
+
+    // The writer's files are still open for writing, and its next query rebuilds the header.
+    assert_eq!(code(&writer.send("findKey")), 0);
+    assert!(run(&scratch, &list_keys).succeeded().contains("kept"));
+    set_owner_and_mode(&scratch.path("state"), 0o700);
 }
 
 #[test]

@@ -111,6 +111,14 @@ pub(crate) fn unless_damaged<T>(read: Result<T, Error>) -> Result<Option<T>, Err
 impl From<rusqlite::Error> for Error {
     fn from(error: rusqlite::Error) -> Self {
         use rusqlite::ErrorCode::{DatabaseBusy, DatabaseCorrupt, DatabaseLocked};
+        use rusqlite::ffi::{SQLITE_READONLY_CANTINIT, SQLITE_READONLY_RECOVERY};
+
+        // A reader that can't update the `-shm` file gets these codes while a writer changes it.
+        let extended_code = error.sqlite_extended_error_code();
+        if matches!(extended_code, Some(SQLITE_READONLY_RECOVERY | SQLITE_READONLY_CANTINIT)) {
+            return Self::Locked;
+        }
+
         match error.sqlite_error_code() {
             Some(DatabaseBusy | DatabaseLocked) => Self::Locked,
             Some(DatabaseCorrupt) => Self::damaged(&error.to_string()),

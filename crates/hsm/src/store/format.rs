@@ -120,5 +120,8 @@ fn query_number(connection: &Connection, sql: &str) -> rusqlite::Result<i64> {
 
 /// The format version, or 0 for an empty database.
 pub fn number(connection: &Connection) -> Result<i64, Error> {
-    Ok(connection.prepare_cached("PRAGMA user_version")?.query_row([], |row| row.get(0))?)
+    let sql = "PRAGMA user_version";
+    #[cfg(test)]
+    super::races::check_query(sql)?;
+    Ok(connection.prepare_cached(sql)?.query_row([], |row| row.get(0))?)
 }

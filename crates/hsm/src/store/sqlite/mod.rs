@@ -102,6 +102,15 @@ impl Sqlite {
         Ok(connection)
     }
 
+    /// Runs `read`. A read-only connection repeats it while a writer is changing the `-shm` file,
+    /// because SQLite's busy handler doesn't wait for that.
+    fn retry_read<T>(&self, read: impl Fn() -> Result<T, Error>) -> Result<T, Error> {
+        if self.is_writable {
+            return read();
+        }
+        retry_while_locked(self.lock_timeout, read)
+    }
+
     /// Checkpoints a large WAL unless other processes are using it. Errors are harmless, because
     /// the changes remain in the WAL.
     fn checkpoint_long_wal(&self) {
@@ -139,19 +148,21 @@ impl Sqlite {
 
 impl Backend for Sqlite {
     fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error> {
-        #[cfg(test)]
-        super::races::check_query(sql)?;
-        let connection = self.check_open()?;
-        let mut statement = connection.prepare_cached(sql)?;
-        let column_count = statement.column_count();
-        let mut cursor = statement.query(rusqlite::params_from_iter(values))?;
+        self.retry_read(|| {
+            #[cfg(test)]
+            super::races::check_query(sql)?;
+            let connection = self.check_open()?;
+            let mut statement = connection.prepare_cached(sql)?;
+            let column_count = statement.column_count();
+            let mut cursor = statement.query(rusqlite::params_from_iter(values))?;
 
-        let mut rows = Vec::new();
-        while let Some(row) = cursor.next()? {
-            let cells = (0..column_count).map(|column| convert_value(row.get_ref(column)?));
-            rows.push(Row(cells.collect::<Result<_, Error>>()?));
-        }
-        Ok(rows)
+            let mut rows = Vec::new();
+            while let Some(row) = cursor.next()? {
+                let cells = (0..column_count).map(|column| convert_value(row.get_ref(column)?));
+                rows.push(Row(cells.collect::<Result<_, Error>>()?));
+            }
+            Ok(rows)
+        })
     }
 
     fn query_together(&self, queries: &[String]) -> Result<Vec<Vec<Row>>, Error> {
@@ -226,7 +237,8 @@ impl Backend for Sqlite {
     }
 
     fn is_upgrading(&self) -> Result<bool, Error> {
-        Ok(format::number(self.connection.get()?)? == schema::UPGRADING)
+        let number = self.retry_read(|| format::number(self.connection.get()?))?;
+        Ok(number == schema::UPGRADING)
     }
 
     /// Begins the transaction that migrates format 1 keys. For a read-only database, the migration
@@ -268,12 +280,17 @@ impl Backend for Sqlite {
     }
 
     fn check(&self) -> Result<(), Error> {
-        let connection = self.connection.get()?;
-        match connection.query_row("PRAGMA quick_check(1)", [], |row| row.get::<_, String>(0)) {
-            Ok(result) if result == "ok" => Ok(()),
-            Ok(_) => Err(Error::damaged("its pages don't fit together")),
-            Err(error) => Err(error.into()),
+        let sql = "PRAGMA quick_check(1)";
+        let result: String = self.retry_read(|| {
+            #[cfg(test)]
+            super::races::check_query(sql)?;
+            Ok(self.connection.get()?.query_row(sql, [], |row| row.get(0))?)
+        })?;
+
+        if result != "ok" {
+            return Err(Error::damaged("its pages don't fit together"));
         }
+        Ok(())
     }
 
     /// Flushes the WAL to disk if there have been durable commits since the last flush.

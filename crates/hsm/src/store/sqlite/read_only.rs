@@ -152,6 +152,7 @@ mod tests {
     use std::time::Duration;
 
     use proptest::prelude::*;
+    use rusqlite::ffi;
 
     use super::super::connections::Registered;
     use super::super::files::open_immutable;
@@ -232,7 +233,7 @@ mod tests {
         fn new(directory: &Path) -> Self {
             let file = directory.join("database");
             File::create(&file).unwrap();
-            let endpoint = Endpoint::on_disk(directory, file, Duration::from_secs(1));
+            let endpoint = Endpoint::on_disk(directory, file, Duration::from_secs(60));
             drop(endpoint.connect().unwrap());
             Self { endpoint, running: None, commits: 0 }
         }
@@ -382,5 +383,52 @@ mod tests {
         File::create(&database).unwrap();
         let result = open_with_failures(&database, Duration::MAX, toggle_wal);
         assert!(matches!(result, Err(Error::Database(attempt)) if attempt == "1"));
+    }
+
+    type Read = fn(&Endpoint, &Sqlite) -> Result<(), Error>;
+
+    /// Each way to read a database, with a fragment of the SQL that it runs.
+    const READS: [(&str, Read); 5] = [
+        ("user_version", |endpoint, _| connect_read_only(endpoint).map(drop)),
+        ("user_version", |_, backend| backend.is_upgrading().map(drop)),
+        ("quick_check", |_, backend| backend.check()),
+        ("SELECT", |_, backend| backend.query("SELECT * FROM blobs", &[]).map(drop)),
+        ("SELECT", |_, backend| backend.query_together(&["SELECT * FROM blobs".into()]).map(drop)),
+    ];
+
+    /// Makes the next query that contains `fragment` fail with SQLite's extended result `code`.
+    fn fail_once(fragment: &'static str, code: i32) {
+        let error = rusqlite::Error::SqliteFailure(ffi::Error::new(code), None);
+        races::before_query(fragment, 0, move || Err(error.into()));
+    }
+
+    #[test]
+    fn reads_are_repeated_only_while_a_writer_changes_the_shm_file() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut writers = Writers::new(directory.path());
+        writers.commit();
+        let endpoint = writers.endpoint;
+        let reader = connect_read_only(&endpoint).unwrap();
+
+        for (fragment, read) in READS {
+            for code in [ffi::SQLITE_READONLY_RECOVERY, ffi::SQLITE_READONLY_CANTINIT] {
+                fail_once(fragment, code);
+                read(&endpoint, &reader).unwrap();
+                assert!(!races::cancel_query_hook(), "no query contains {fragment}");
+            }
+
+            for code in [ffi::SQLITE_READONLY, ffi::SQLITE_CANTOPEN, ffi::SQLITE_CORRUPT] {
+                fail_once(fragment, code);
+                assert!(matches!(read(&endpoint, &reader), Err(Error::Database(_))), "{fragment}");
+            }
+        }
+    }
+
+    #[test]
+    fn writable_connection_does_not_repeat_a_query() {
+        let directory = tempfile::tempdir().unwrap();
+        let writer = Writers::new(directory.path()).endpoint.connect().unwrap();
+        fail_once("SELECT", ffi::SQLITE_BUSY);
+        assert!(matches!(writer.query("SELECT * FROM blobs", &[]), Err(Error::Locked)));
     }
 }
