@@ -21,7 +21,17 @@ struct FileStamp {
 
 impl FileStamp {
     fn of(database: &Path) -> Self {
-        Self { database: size_and_time(database), wal: size_and_time(&wal_path(database)) }
+        Self::read_with(database, size_and_time)
+    }
+
+    fn read_with(
+        database: &Path,
+        mut stat: impl FnMut(&Path) -> Option<(u64, SystemTime)>,
+    ) -> Self {
+        // Look at the WAL first. An exiting writer moves its commits from there to the database,
+        // so in the other order, both files could appear unchanged.
+        let wal = stat(&wal_path(database));
+        Self { database: stat(database), wal }
     }
 }
 
@@ -294,6 +304,22 @@ mod tests {
     #[test]
     fn reader_sees_current_data_if_the_wal_is_replaced_while_opening() {
         assert_reader_is_current([&[Step::Commit], &[Step::Exit], &[Step::Commit], &[]]);
+    }
+
+    #[test]
+    fn stamp_shows_a_commit_even_if_the_writer_exits_while_it_is_taken() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut writers = Writers::new(directory.path());
+        let database = writers.endpoint.database.clone();
+        let before = FileStamp::of(&database);
+
+        writers.commit();
+        let after = FileStamp::read_with(&database, |file| {
+            let state = size_and_time(file);
+            writers.run(&[Step::Exit]);
+            state
+        });
+        assert!(before != after);
     }
 
     fn steps() -> impl Strategy<Value = Vec<Step>> {
