@@ -41,6 +41,20 @@ fn word_or_synonym_lists_the_commands_that_it_starts() {
 }
 
 #[test]
+fn backup_and_restore_lead_to_masked_objects_and_cluster_copy() {
+    let scratch = Scratch::new();
+    for word in ["backup", "restore", "Backup"] {
+        let expected = format!(
+            "unknown command {word:?}; use extractMaskedObject and insertMaskedObject for one key, \
+             or run kmu cluster copy for the whole cluster"
+        );
+        assert_eq!(hint(&scratch, "", word), expected);
+        assert_eq!(hint(&scratch, "", &format!("{word} -k 6")), expected);
+        assert_eq!(hint(&scratch, word, ""), format!("kmu: {expected}; see kmu --help"));
+    }
+}
+
+#[test]
 fn mistyped_help_exit_or_quit_is_corrected_in_the_current_tool() {
     let scratch = Scratch::new();
     for tool in ["", MGMT_UTIL, CLI] {

@@ -9,7 +9,7 @@ use crate::tools::key_mgmt_util::reply::Reply;
 use kmu_hsm::settings::Vendor;
 
 /// Command names that users commonly guess, and what to use instead.
-const COMMON_GUESSES: [(&[&str], &str); 7] = [
+const COMMON_GUESSES: [(&[&str], &str); 8] = [
     (&["listKeys"], "use findKey to list keys"),
     (&["list", "ls"], "use findKey to list keys, or listUsers to list users"),
     (&["clear"], "Ctrl-L clears the screen"),
@@ -19,6 +19,11 @@ const COMMON_GUESSES: [(&[&str], &str); 7] = [
     ),
     (&["exportKey"], "use exSymKey, exportPrivateKey or exportPubKey"),
     (&["importKey"], "use imSymKey, importPrivateKey or importPubKey"),
+    (
+        &["backup", "restore"],
+        "use extractMaskedObject and insertMaskedObject for one key, or run kmu cluster copy for \
+         the whole cluster",
+    ),
     (&["createUser", "deleteUser", "changePswd", "shareKey"], "run it in kmu cloudhsm_mgmt_util"),
 ];
 
