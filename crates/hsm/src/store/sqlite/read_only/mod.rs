@@ -24,14 +24,19 @@ impl FileStamp {
         Self::read_with(database, size_and_time)
     }
 
+    /// Like [`FileStamp::of`], but looks at each file with `stat`.
     fn read_with(
         database: &Path,
         mut stat: impl FnMut(&Path) -> Option<(u64, SystemTime)>,
     ) -> Self {
-        // Look at the WAL first. An exiting writer moves its commits from there to the database,
-        // so in the other order, both files could appear unchanged.
-        let wal = stat(&wal_path(database));
-        Self { database: stat(database), wal }
+        // The stamp must show both files at the same moment. Otherwise, it could miss commits that
+        // a checkpoint has just moved from one to the other.
+        loop {
+            let stamp = Self { database: stat(database), wal: stat(&wal_path(database)) };
+            if stat(database) == stamp.database {
+                return stamp;
+            }
+        }
     }
 }
 

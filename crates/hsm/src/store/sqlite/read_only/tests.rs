@@ -77,6 +77,8 @@ struct Writers {
 enum Step {
     /// Starts a writer unless one is running, and commits a row.
     Commit,
+    /// Copies the running writer's commits to the database, but keeps the WAL.
+    Checkpoint,
     /// Closes the writer's connection, which checkpoints and deletes the WAL.
     Exit,
 }
@@ -94,8 +96,15 @@ impl Writers {
         for step in steps {
             match step {
                 Step::Commit => self.commit(),
+                Step::Checkpoint => self.checkpoint(),
                 Step::Exit => self.running = None,
             }
+        }
+    }
+
+    fn checkpoint(&self) {
+        if let Some(writer) = &self.running {
+            writer.query("PRAGMA wal_checkpoint", &[]).unwrap();
         }
     }
 
@@ -149,27 +158,31 @@ fn reader_sees_current_data_if_the_wal_is_replaced_while_opening() {
 }
 
 #[test]
-fn stamp_shows_a_commit_even_if_the_writer_exits_while_it_is_taken() {
-    let directory = tempfile::tempdir().unwrap();
-    let mut writers = Writers::new(directory.path());
-    let database = writers.endpoint.database.clone();
-    let before = FileStamp::of(&database);
+fn stamp_shows_both_files_at_the_same_moment() {
+    let cases: [(&[Step], &[Step]); 2] =
+        [(&[Step::Commit], &[Step::Exit]), (&[], &[Step::Commit, Step::Checkpoint])];
+    for (before_stamp, mut after_first_stat) in cases {
+        let directory = tempfile::tempdir().unwrap();
+        let mut writers = Writers::new(directory.path());
+        let database = writers.endpoint.database.clone();
 
-    writers.commit();
-    let after = FileStamp::read_with(&database, |file| {
-        let state = size_and_time(file);
-        writers.run(&[Step::Exit]);
-        state
-    });
-    assert!(before != after);
+        writers.run(before_stamp);
+        let stamp = FileStamp::read_with(&database, |file| {
+            let state = size_and_time(file);
+            writers.run(std::mem::take(&mut after_first_stat));
+            state
+        });
+        assert!(stamp == FileStamp::of(&database), "{before_stamp:?}");
+    }
 }
 
 fn steps() -> impl Strategy<Value = Vec<Step>> {
-    prop::collection::vec(prop_oneof![Just(Step::Commit), Just(Step::Exit)], 0..3)
+    let step = prop_oneof![Just(Step::Commit), Just(Step::Checkpoint), Just(Step::Exit)];
+    prop::collection::vec(step, 0..4)
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(ProptestConfig::with_cases(128))]
 
     #[test]
     fn reader_sees_current_data_whenever_writers_start_and_exit(
