@@ -90,9 +90,10 @@ fn open(
             return Ok(Opened { backend, stamp: None });
         }
 
-        // If the files changed while they were being opened, try again.
+        // Try again if the files changed while they were being opened, or if there is a WAL, which
+        // an immutable connection ignores.
         let after = FileStamp::of(&endpoint.database);
-        if before == after {
+        if before == after && after.wal.is_none() {
             // A database in an old format was copied to memory, where later writes can't affect it.
             let is_in_memory = backend.connection.get()?.path().is_none_or(str::is_empty);
             let stamp = if is_in_memory { None } else { Some(after) };

@@ -148,13 +148,35 @@ fn assert_reader_is_current(steps: [&[Step]; 4]) {
     let reader = ReadOnly { endpoint, opened: RefCell::new(opened.unwrap()) };
     writers.run(after_open);
 
-    let count = reader.query("SELECT count(*) FROM blobs", &[]).unwrap().remove(0);
-    assert_eq!(count.only::<u64>().unwrap(), writers.commits);
+    assert_eq!(count_rows(&reader), writers.commits);
+}
+
+fn count_rows(reader: &dyn Backend) -> u64 {
+    reader.query("SELECT count(*) FROM blobs", &[]).unwrap().remove(0).only().unwrap()
 }
 
 #[test]
 fn reader_sees_current_data_if_the_wal_is_replaced_while_opening() {
     assert_reader_is_current([&[Step::Commit], &[Step::Exit], &[Step::Commit], &[]]);
+}
+
+/// If timestamps are coarse, a new WAL can have the same size and modification time as the old one.
+#[test]
+fn reader_sees_current_data_if_the_new_wal_looks_like_the_old_one() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut writers = Writers::new(directory.path());
+    writers.commit();
+    let wal = wal_path(&writers.endpoint.database);
+    let mut hiding_place = Some(directory.path().join("hidden"));
+
+    let opened = open(&writers.endpoint, |endpoint| {
+        let Some(hidden) = hiding_place.take() else { return connect_read_only(endpoint) };
+        std::fs::rename(&wal, &hidden).unwrap();
+        let backend = connect_read_only(endpoint);
+        std::fs::rename(&hidden, &wal).unwrap();
+        backend
+    });
+    assert_eq!(count_rows(&opened.unwrap().backend), 1);
 }
 
 #[test]
