@@ -41,7 +41,7 @@ fn word_or_synonym_lists_the_commands_that_it_starts() {
 }
 
 #[test]
-fn backup_and_restore_lead_to_masked_objects_and_cluster_copy() {
+fn backup_and_restore_suggest_masked_objects_and_cluster_copy() {
     let scratch = Scratch::new();
     for word in ["backup", "restore", "Backup"] {
         let expected = format!(

@@ -102,7 +102,7 @@ impl Sqlite {
         Ok(connection)
     }
 
-    /// Runs `read`. A read-only connection repeats it while a writer is changing the `-shm` file,
+    /// Runs `read`. A read-only connection retries it while a writer is changing the `-shm` file,
     /// because SQLite's busy handler doesn't wait for that.
     fn retry_read<T>(&self, read: impl Fn() -> Result<T, Error>) -> Result<T, Error> {
         if self.is_writable {

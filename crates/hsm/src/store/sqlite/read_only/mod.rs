@@ -24,7 +24,8 @@ impl FileStamp {
         Self::read_with(database, size_and_time)
     }
 
-    /// Like [`FileStamp::of`], but looks at each file with `stat`.
+    /// Like [`FileStamp::of`], but takes `stat` as a parameter, so that tests can write to the files
+    /// between its calls.
     fn read_with(
         database: &Path,
         mut stat: impl FnMut(&Path) -> Option<(u64, SystemTime)>,

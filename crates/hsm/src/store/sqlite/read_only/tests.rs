@@ -117,7 +117,8 @@ impl Writers {
     }
 }
 
-/// Connects as a process without write access would.
+/// Simulates a read-only connection, because root ignores permissions. If there is a WAL, SQLite
+/// itself still has write access.
 fn connect_read_only(endpoint: &Endpoint) -> Result<Sqlite, Error> {
     if FileStamp::of(&endpoint.database).wal.is_some() {
         return Ok(Sqlite { is_writable: false, ..endpoint.connect()? });
@@ -248,7 +249,7 @@ fn toggle_wal(wal: &Path, attempt: usize) {
 }
 
 #[test]
-fn failed_open_is_repeated_while_the_files_change() {
+fn failed_open_is_retried_while_the_files_change() {
     let directory = tempfile::tempdir().unwrap();
     // A missing database isn't writable, even for root.
     let database = directory.path().join("missing");
@@ -272,7 +273,7 @@ fn failed_open_returns_its_error_once_the_files_stop_changing() {
 }
 
 #[test]
-fn failed_open_is_not_repeated_after_the_lock_timeout() {
+fn failed_open_is_not_retried_after_the_lock_timeout() {
     let directory = tempfile::tempdir().unwrap();
     let database = directory.path().join("missing");
     let result = open_with_failures(&database, Duration::ZERO, toggle_wal);
@@ -280,7 +281,7 @@ fn failed_open_is_not_repeated_after_the_lock_timeout() {
 }
 
 #[test]
-fn failed_open_of_a_writable_database_is_not_repeated() {
+fn failed_open_of_a_writable_database_is_not_retried() {
     let directory = tempfile::tempdir().unwrap();
     let database = directory.path().join("database");
     File::create(&database).unwrap();
@@ -306,7 +307,7 @@ fn fail_once(fragment: &'static str, code: i32) {
 }
 
 #[test]
-fn reads_are_repeated_only_while_a_writer_changes_the_shm_file() {
+fn reads_are_retried_only_while_a_writer_changes_the_shm_file() {
     let directory = tempfile::tempdir().unwrap();
     let mut writers = Writers::new(directory.path());
     writers.commit();
@@ -328,7 +329,7 @@ fn reads_are_repeated_only_while_a_writer_changes_the_shm_file() {
 }
 
 #[test]
-fn writable_connection_does_not_repeat_a_query() {
+fn writable_connection_does_not_retry_a_query() {
     let directory = tempfile::tempdir().unwrap();
     let writer = Writers::new(directory.path()).endpoint.connect().unwrap();
     fail_once("SELECT", ffi::SQLITE_BUSY);
