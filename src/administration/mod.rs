@@ -288,7 +288,11 @@ pub(crate) fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<S
         )) => return Err(unreadable(cause)),
         Err(other) => return Err(other),
     };
-    let integrity = source.check();
+    let integrity = match source.check() {
+        // A check that timed out says nothing about damage.
+        Err(store::Error::Locked) => return Err(store::Error::Locked.into()),
+        result => result,
+    };
     // Keys in the old storage format can be copied to a directory, but not to a database URL. Check
     // for them first, because just opening the target would write to that database.
     if to.directory().is_none() {
