@@ -79,8 +79,9 @@ impl Endpoint {
     /// Connects, and creates the tables if they don't exist.
     pub fn connect(&self) -> Result<Sqlite, Error> {
         connections::close_inherited()?;
-        // SQLite fails without waiting if several processes create the database at once, or while
-        // the last connection is closing, so retry.
+        // SQLite fails without waiting if several processes create the database at once, if the
+        // last connection is closing, or if a writer is changing a `-shm` file that is read-only
+        // for us, so retry.
         let Prepared { connection, is_writable, is_immutable, has_indexes } =
             retry_while_locked(self.lock_timeout, || self.open_and_prepare())?;
 

@@ -307,7 +307,7 @@ fn fail_once(fragment: &'static str, code: i32) {
 }
 
 #[test]
-fn reads_are_retried_only_while_a_writer_changes_the_shm_file() {
+fn reads_retry_shm_errors_but_not_permanent_errors() {
     let directory = tempfile::tempdir().unwrap();
     let mut writers = Writers::new(directory.path());
     writers.commit();
