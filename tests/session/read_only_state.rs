@@ -5,7 +5,8 @@ use std::os::unix::fs::{FileExt, PermissionsExt, chown};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 
-use crate::support::repl::{Repl, code};
+use crate::support::repl::{Repl, code, found};
+use crate::support::rng::Rng;
 use crate::support::{Finished, LOGIN, Scratch};
 
 /// An unprivileged user, because root ignores file permissions.
@@ -16,6 +17,15 @@ pub fn set_owner_and_mode(path: &Path, mode: u32) {
         chown(path, Some(NOBODY), Some(NOBODY)).unwrap();
     }
     std::fs::set_permissions(path, PermissionsExt::from_mode(mode)).unwrap();
+}
+
+/// Makes the directory `state` and its files read-only for [`run`].
+fn make_state_read_only(scratch: &Scratch) {
+    set_owner_and_mode(&scratch.path(""), 0o700);
+    for file in scratch.path("state").read_dir().unwrap() {
+        set_owner_and_mode(&file.unwrap().path(), 0o400);
+    }
+    set_owner_and_mode(&scratch.path("state"), 0o500);
 }
 
 /// Runs a copy of kmu that all users can execute. Switches to `NOBODY` if the tests run as root.
@@ -126,6 +136,48 @@ fn read_only_session_sees_concurrent_writes() {
     set_owner_and_mode(&scratch.path("s"), 0o700);
 }
 
+/// Leaves the files of a writer that was killed before its first commit, after it had written
+/// `wal_size` bytes. The cluster has the keys 6 and 7.
+fn create_state_with_unfinished_wal(scratch: &Scratch, wal_size: u64) {
+    scratch.as_user(&["--state", "state"], "genECCKeyPair -i 2 -l kept");
+    let mut writer = Repl::logged_in(scratch, &["--state", "state"], "example_user");
+    assert_eq!(code(&writer.send("genSymKey -t 31 -s 32 -l unfinished")), 0);
+    writer.kill();
+
+    let wal = File::options().write(true).open(scratch.path("state/cluster.sqlite-wal")).unwrap();
+    assert!(wal.metadata().unwrap().len() > wal_size);
+    wal.set_len(wal_size).unwrap();
+}
+
+#[test]
+fn read_only_session_opens_next_to_an_unfinished_wal_and_sees_later_commits() {
+    let scratch = Scratch::new();
+    let write = "./kmu --state state --login --allow-shell scriptfile writer";
+    scratch.write(
+        "reader",
+        format!("findKey\nshell chmod -R u+w state; {write}; chmod -R u-w state\nfindKey\n"),
+    );
+    let read = ["--state", "state", "--login", "--allow-shell", "scriptfile", "reader"];
+
+    // The WAL's header is 32 bytes long. The random size ends inside the first page.
+    for wal_size in [0, 31, 32, 33, 34 + Rng::new(1).below(2_048)] {
+        // If the next writer exits, its commit moves to the database. Otherwise, it stays in the WAL.
+        for ending in ["exit", "shell kill -KILL $PPID"] {
+            scratch.write("writer", format!("genSymKey -t 31 -s 32 -l later\n{ending}\n"));
+            create_state_with_unfinished_wal(&scratch, wal_size);
+            make_state_read_only(&scratch);
+
+            let output = run(&scratch, &read).succeeded();
+            let searches: Vec<_> =
+                output.split("Total number of keys").skip(1).map(found).collect();
+            assert_eq!(searches, [vec![6, 7], vec![6, 7, 8]], "{wal_size}, {ending}: {output}");
+
+            set_owner_and_mode(&scratch.path("state"), 0o700);
+            std::fs::remove_dir_all(scratch.path("state")).unwrap();
+        }
+    }
+}
+
 #[test]
 fn read_only_backup_with_a_wal_names_its_missing_shm_file() {
     let scratch = Scratch::new();
@@ -154,11 +206,7 @@ fn read_only_cluster_is_locked_until_a_writer_has_rebuilt_the_shm_file() {
     // Erase both copies of the header. That is how the file looks while a writer is starting.
     let shm = File::options().write(true).open(scratch.path("state/cluster.sqlite-shm")).unwrap();
     shm.write_all_at(&[0; 96], 0).unwrap();
-    set_owner_and_mode(&scratch.path(""), 0o700);
-    for file in scratch.path("state").read_dir().unwrap() {
-        set_owner_and_mode(&file.unwrap().path(), 0o400);
-    }
-    set_owner_and_mode(&scratch.path("state"), 0o500);
+    make_state_read_only(&scratch);
 
     let list_keys = ["--state", "state", "--lock-timeout", "20", "cluster", "keys"];
     assert_eq!(

@@ -6,7 +6,7 @@ use std::time::Duration;
 use rusqlite::backup::Backup;
 use rusqlite::{Connection, ErrorCode, OpenFlags};
 
-use super::wal::wal_path;
+use super::wal::{may_hold_commits, wal_path};
 use crate::store::{Error, permissions};
 
 /// The page size for new databases. Storing a key modifies one page in each index, and the WAL
@@ -73,9 +73,9 @@ fn explain_missing_wal_index(error: rusqlite::Error, database: &Path) -> Error {
     ))
 }
 
-/// Whether a nonempty WAL exists, which may hold changes that haven't been checkpointed.
+/// Whether there is a WAL that may hold commits.
 fn has_wal(database: &Path) -> bool {
-    wal_path(database).metadata().is_ok_and(|wal| wal.len() > 0)
+    wal_path(database).metadata().is_ok_and(|wal| may_hold_commits(wal.len()))
 }
 
 /// Opens a database whose file or directory is read-only, without creating WAL and shared-memory

@@ -13,6 +13,9 @@ use crate::store::{Error, permissions};
 /// Checking on each read would be slow: the system call takes as long as encrypting a block.
 const RECHECK_INTERVAL: Duration = Duration::from_millis(1);
 
+/// The size of the WAL's header in bytes (`WAL_HDRSIZE` in SQLite).
+const HEADER_SIZE: u64 = 32;
+
 /// SQLite's write-ahead log. SQLite creates the file when it first reads the database, and keeps it
 /// while any process has the database open.
 pub struct Wal {
@@ -117,4 +120,10 @@ pub fn wal_path(database: &Path) -> PathBuf {
     let mut name = database.as_os_str().to_owned();
     name.push("-wal");
     name.into()
+}
+
+/// Whether a WAL of `size` bytes may hold commits. If not, read-only connections must ignore it: a
+/// killed writer can leave just the header, which SQLite can't read without write access to `-shm`.
+pub fn may_hold_commits(size: u64) -> bool {
+    size > HEADER_SIZE
 }

@@ -6,16 +6,18 @@ use std::cell::RefCell;
 use std::path::Path;
 use std::time::{Instant, SystemTime};
 
-use super::wal::wal_path;
+use super::wal::{may_hold_commits, wal_path};
 use super::{Endpoint, Sqlite, read_only_error};
 use crate::store::backend::Backend;
 use crate::store::value::{Row, Value};
 use crate::store::{Error, permissions};
 
-/// The size and modification time of the database and its WAL (if nonempty), used to detect writes.
+/// The size and modification time of the database and its WAL, used to detect writes.
 #[derive(PartialEq)]
 struct FileStamp {
     database: Option<(u64, SystemTime)>,
+    /// `None` unless the WAL may hold commits. If this disagreed with `has_wal`, [`open`] could
+    /// loop forever.
     wal: Option<(u64, SystemTime)>,
 }
 
@@ -33,7 +35,10 @@ impl FileStamp {
         // The stamp must show both files at the same moment. Otherwise, it could miss commits that
         // a checkpoint has just moved from one to the other.
         loop {
-            let stamp = Self { database: stat(database), wal: stat(&wal_path(database)) };
+            let stamp = Self {
+                database: stat(database),
+                wal: stat(&wal_path(database)).filter(|(size, _)| may_hold_commits(*size)),
+            };
             if stat(database) == stamp.database {
                 return stamp;
             }
@@ -41,12 +46,9 @@ impl FileStamp {
     }
 }
 
-/// A file's size and modification time, or `None` if it is missing or empty.
+/// A file's size and modification time, or `None` if it is missing.
 fn size_and_time(file: &Path) -> Option<(u64, SystemTime)> {
     let metadata = file.metadata().ok()?;
-    if metadata.len() == 0 {
-        return None;
-    }
     Some((metadata.len(), metadata.modified().ok()?))
 }
 

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use rusqlite::ffi;
 
 use super::super::connections::Registered;
-use super::super::files::open_immutable;
+use super::super::files::{needs_immutable, open_immutable};
 use super::*;
 use crate::store::{self, Store, races};
 
@@ -81,6 +81,9 @@ enum Step {
     Checkpoint,
     /// Closes the writer's connection, which checkpoints and deletes the WAL.
     Exit,
+    /// Leaves a WAL with only a header, like a writer that is killed at its first sync. Does nothing
+    /// if there is a WAL already.
+    LeaveHeader,
 }
 
 impl Writers {
@@ -98,6 +101,7 @@ impl Writers {
                 Step::Commit => self.commit(),
                 Step::Checkpoint => self.checkpoint(),
                 Step::Exit => self.running = None,
+                Step::LeaveHeader => self.leave_header(),
             }
         }
     }
@@ -105,6 +109,13 @@ impl Writers {
     fn checkpoint(&self) {
         if let Some(writer) = &self.running {
             writer.query("PRAGMA wal_checkpoint", &[]).unwrap();
+        }
+    }
+
+    fn leave_header(&self) {
+        let wal = wal_path(&self.endpoint.database);
+        if !wal.exists() {
+            std::fs::write(wal, [0; 32]).unwrap();
         }
     }
 
@@ -199,9 +210,21 @@ fn stamp_shows_both_files_at_the_same_moment() {
     }
 }
 
+#[test]
+fn connection_and_stamp_both_ignore_a_wal_that_is_no_longer_than_its_header() {
+    let directory = tempfile::tempdir().unwrap();
+    // A missing database isn't writable, even for root.
+    let database = directory.path().join("missing");
+    for size in 0..=64 {
+        std::fs::write(wal_path(&database), vec![0; size]).unwrap();
+        assert_eq!(needs_immutable(&database), size <= 32, "{size}");
+        assert_eq!(FileStamp::of(&database).wal.is_none(), size <= 32, "{size}");
+    }
+}
+
 fn steps() -> impl Strategy<Value = Vec<Step>> {
-    let step = prop_oneof![Just(Step::Commit), Just(Step::Checkpoint), Just(Step::Exit)];
-    prop::collection::vec(step, 0..4)
+    let all = &[Step::Commit, Step::Checkpoint, Step::Exit, Step::LeaveHeader];
+    prop::collection::vec(prop::sample::select(all), 0..4)
 }
 
 proptest! {
@@ -215,6 +238,9 @@ proptest! {
     }
 }
 
+/// A stand-in for a WAL that is long enough to hold commits.
+const FAKE_WAL: [u8; 4_096] = [0; 4_096];
+
 /// Opens `database` with a connect step that fails three times, and then succeeds. Each failed
 /// attempt first calls `change_wal` with the WAL's path and its own number, which is also the
 /// text of its error. Returns the number of the attempt that succeeded.
@@ -225,7 +251,7 @@ fn open_with_failures(
 ) -> Result<usize, Error> {
     let directory = database.parent().unwrap();
     let endpoint = Endpoint::on_disk(directory, database.to_owned(), lock_timeout);
-    std::fs::write(wal_path(database), "a commit").unwrap();
+    std::fs::write(wal_path(database), FAKE_WAL).unwrap();
 
     let mut attempts = 0;
     open(&endpoint, |_| {
@@ -242,7 +268,7 @@ fn open_with_failures(
 /// Deletes the WAL in odd attempts, and creates it in even ones.
 fn toggle_wal(wal: &Path, attempt: usize) {
     if attempt.is_multiple_of(2) {
-        std::fs::write(wal, "another commit").unwrap();
+        std::fs::write(wal, FAKE_WAL).unwrap();
     } else {
         std::fs::remove_file(wal).unwrap();
     }
