@@ -45,8 +45,8 @@ fn backup_and_restore_suggest_masked_objects_and_cluster_copy() {
     let scratch = Scratch::new();
     for word in ["backup", "restore", "Backup"] {
         let expected = format!(
-            "unknown command {word:?}; use extractMaskedObject and insertMaskedObject for one key, \
-             or run kmu cluster copy for the whole cluster"
+            "unknown command {word:?}; for one key, use extractMaskedObject and insertMaskedObject; \
+             for the whole cluster, run kmu cluster copy in the system shell"
         );
         assert_eq!(hint(&scratch, "", word), expected);
         assert_eq!(hint(&scratch, "", &format!("{word} -k 6")), expected);

@@ -21,8 +21,8 @@ const COMMON_GUESSES: [(&[&str], &str); 8] = [
     (&["importKey"], "use imSymKey, importPrivateKey or importPubKey"),
     (
         &["backup", "restore"],
-        "use extractMaskedObject and insertMaskedObject for one key, or run kmu cluster copy for \
-         the whole cluster",
+        "for one key, use extractMaskedObject and insertMaskedObject; for the whole cluster, run \
+         kmu cluster copy in the system shell",
     ),
     (&["createUser", "deleteUser", "changePswd", "shareKey"], "run it in kmu cloudhsm_mgmt_util"),
 ];
