@@ -234,7 +234,8 @@ impl Store {
     /// Scans a local database for corruption. Does nothing for PostgreSQL.
     ///
     /// # Errors
-    /// [`Error::Database`] if the database is corrupt.
+    /// [`Error::Database`] if the database is corrupt, and [`Error::Locked`] if it stays locked for
+    /// longer than the lock timeout.
     pub fn check(&self) -> Result<(), Error> {
         self.backend.check()
     }

@@ -1,6 +1,9 @@
-//! The backend for a read-only database without a WAL. SQLite treats the file as immutable, but its
-//! owner can still modify it. When that happens, this backend reopens the file and repeats the
-//! read.
+//! Opens SQLite connections, and keeps the read-only ones current.
+//!
+//! Every SQLite store connects through [`connect`], including writable and in-memory ones. Only a
+//! read-only database without a WAL gets the [`ReadOnly`] backend. SQLite treats that file as
+//! immutable, but its owner can still modify it. When that happens, the backend reopens the file
+//! and repeats the read.
 
 use std::cell::RefCell;
 use std::path::Path;
