@@ -136,8 +136,8 @@ fn read_only_session_sees_concurrent_writes() {
     set_owner_and_mode(&scratch.path("s"), 0o700);
 }
 
-/// Leaves the files of a writer that was killed before its first commit, after it had written
-/// `wal_size` bytes. The cluster has the keys 6 and 7.
+/// Simulates a writer that was killed during its first commit, by truncating the WAL to `wal_size`
+/// bytes. The cluster has keys 6 and 7.
 fn create_state_with_unfinished_wal(scratch: &Scratch, wal_size: u64) {
     scratch.as_user(&["--state", "state"], "genECCKeyPair -i 2 -l kept");
     let mut writer = Repl::logged_in(scratch, &["--state", "state"], "example_user");
@@ -159,9 +159,10 @@ fn read_only_session_opens_next_to_an_unfinished_wal_and_sees_later_commits() {
     );
     let read = ["--state", "state", "--login", "--allow-shell", "scriptfile", "reader"];
 
-    // The WAL's header is 32 bytes long. The random size ends inside the first page.
+    // The WAL's header is 32 bytes long. The random size ends inside the first frame.
     for wal_size in [0, 31, 32, 33, 34 + Rng::new(1).below(2_048)] {
-        // If the next writer exits, its commit moves to the database. Otherwise, it stays in the WAL.
+        // A killed writer leaves its commit in the WAL. One that exits checkpoints it, unless the
+        // reader has the WAL open.
         for ending in ["exit", "shell kill -KILL $PPID"] {
             scratch.write("writer", format!("genSymKey -t 31 -s 32 -l later\n{ending}\n"));
             create_state_with_unfinished_wal(&scratch, wal_size);

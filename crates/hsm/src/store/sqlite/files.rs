@@ -26,7 +26,7 @@ pub fn open_in_memory(uri: &Path, lock_timeout: Duration) -> Result<Connection, 
 }
 
 /// Whether `database` must be opened with [`open_immutable`], because it is read-only and has no
-/// WAL.
+/// WAL that may hold commits.
 pub fn needs_immutable(database: &Path) -> bool {
     // An immutable connection would ignore an existing WAL, and miss the commits in it.
     !permissions::is_writable(database) && !has_wal(database)

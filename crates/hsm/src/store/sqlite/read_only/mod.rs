@@ -1,9 +1,9 @@
 //! Opens SQLite connections, and keeps the read-only ones current.
 //!
 //! Every SQLite store connects through [`connect`], including writable and in-memory ones. Only a
-//! read-only database without a WAL gets the [`ReadOnly`] backend. SQLite treats that file as
-//! immutable, but its owner can still modify it. When that happens, the backend reopens the file
-//! and repeats the read.
+//! read-only database whose WAL is missing or too short to hold commits gets the [`ReadOnly`]
+//! backend. SQLite treats that file as immutable, but its owner can still modify it. When that
+//! happens, the backend reopens the file and repeats the read.
 
 use std::cell::RefCell;
 use std::path::Path;
@@ -96,8 +96,8 @@ fn open(
             return Ok(Opened { backend, stamp: None });
         }
 
-        // Try again if the files changed while they were being opened, or if there is a WAL, which
-        // an immutable connection ignores.
+        // Try again if the files changed while they were being opened, or if the WAL may hold
+        // commits, which an immutable connection would miss.
         let after = FileStamp::of(&endpoint.database);
         if before == after && after.wal.is_none() {
             // A database in an old format was copied to memory, where later writes can't affect it.

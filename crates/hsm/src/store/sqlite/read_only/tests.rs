@@ -81,8 +81,8 @@ enum Step {
     Checkpoint,
     /// Closes the writer's connection, which checkpoints and deletes the WAL.
     Exit,
-    /// Leaves a WAL with only a header, like a writer that is killed at its first sync. Does nothing
-    /// if there is a WAL already.
+    /// Leaves a WAL with only a header, like a writer that is killed at its first sync. Does
+    /// nothing if there is a WAL already.
     LeaveHeader,
 }
 
@@ -211,7 +211,7 @@ fn stamp_shows_both_files_at_the_same_moment() {
 }
 
 #[test]
-fn connection_and_stamp_both_ignore_a_wal_that_is_no_longer_than_its_header() {
+fn connection_and_stamp_both_ignore_a_wal_too_short_to_hold_commits() {
     let directory = tempfile::tempdir().unwrap();
     // A missing database isn't writable, even for root.
     let database = directory.path().join("missing");
